@@ -39,7 +39,8 @@ func updateAlarms(o *etcd.Observation, out *Output) error {
 		}
 	}
 
-	// Also export the alarms of removed members, which still block writes. Output.Add ignores the duplicates.
+	// Also export the alarms of removed members, because those alarms still block writes. Output.Add ignores
+	// the series that the loop above already added.
 	for _, alarm := range o.Alarms {
 		member, _ := o.Member(alarm.MemberID)
 		out.Add(alarmActive, 1, etcd.FormatID(alarm.MemberID), member.Name, alarm.Type)

@@ -150,6 +150,11 @@ var (
 	)
 )
 
+const (
+	verifyPollInterval = time.Second     // how often a store is checked for snapshots that await verification
+	startTimesTimeout  = 5 * time.Second // how long to wait for the members' start times
+)
+
 func backupCollector() Spec {
 	return Spec{
 		Name: "backup",
@@ -208,8 +213,8 @@ func newBackupUpdate(d Deps) Update {
 	}
 }
 
-// watchStore starts the jobs that list the store and verify its snapshots. Verification has
-// its own job, because a rate-limited read can take hours. Neither job waits for the first scrape.
+// watchStore starts the jobs that list the store and verify its snapshots. Verification has its own job
+// because a rate-limited read can take hours. Neither job waits for the first scrape.
 func watchStore(store *backup.Store, d Deps) {
 	store.Limit = d.Limits.Snapshots
 
@@ -221,7 +226,7 @@ func watchStore(store *backup.Store, d Deps) {
 		if foundNew := store.Verify(ctx); foundNew {
 			observeStartTimes(ctx, store, d.Cluster)
 		}
-		return time.Second
+		return verifyPollInterval
 	}
 
 	listJob := &job{jobs: d.Jobs, log: d.Log, run: list}
@@ -230,20 +235,20 @@ func watchStore(store *backup.Store, d Deps) {
 	verifyJob.keepRunning()
 }
 
-// observeStartTimes passes the members' start times to the store. A start time is only available
-// from the member's /metrics page, which is too large to fetch on every scrape.
+// observeStartTimes passes the members' start times to the store. A start time is available only from the
+// member's /metrics page, which is too large to fetch on every scrape.
 func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.Cluster) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, startTimesTimeout)
 	defer cancel()
 
 	store.Observe(cluster.Observe(ctx, etcd.Processes))
 }
 
-// addStore adds the metrics of one store. It returns an error if the store or the result of its
-// restore drill could not be read.
+// addStore adds a store's metrics. It returns an error if the store or its restore drill result could not be
+// read.
 func addStore(out *Output, store backup.Config, status backup.StoreStatus) error {
 	out.Add(backupInterval, store.Interval.Seconds(), store.Name)
-	if status.Checked.IsZero() {
+	if status.Checked.IsZero() { // the store has not been listed yet
 		return nil
 	}
 
@@ -290,7 +295,7 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 		return
 	}
 
-	if f.Valid() || f.Invalid() { // a file that could not be fully verified is neither
+	if f.Valid() || f.Invalid() { // both are false if the file could not be fully verified
 		out.AddBool(backupVerified, f.Valid(), store)
 		out.Add(backupVerifiedTimestamp, unixSeconds(verification.At), store)
 	}
@@ -328,8 +333,9 @@ func addUsage(out *Output, store string, status backup.StoreStatus, keyspaces []
 	}
 
 	for i, k := range keyspaces {
-		// If the keyspace collector has run, out.Keys has one entry per keyspace. Use its prefix, which differs
-		// from the configured one if the API server uses a root other than /registry/.
+		// If the keyspace collector has run, out.Keys has one entry per keyspace. Prefer that entry's
+		// prefix, which differs from the configured prefix if the API server uses a root other than
+		// /registry/.
 		prefix := k.Prefix
 		if i < len(out.Keys) {
 			prefix = out.Keys[i].Count().Prefix

@@ -44,16 +44,16 @@ func clockCollector() Spec {
 }
 
 const (
-	// clockTargetError is the maximum error at which an estimate counts as precise enough.
+	// clockTargetError is the largest error that an estimate can have and still be considered precise.
 	clockTargetError = 50 * time.Millisecond
-	// clockInterval is the minimum time between two samples once the estimate is precise enough.
+	// clockInterval is the minimum time between samples once the estimate is precise.
 	clockInterval = 5 * time.Second
-	// clockFastInterval replaces clockInterval until the estimate is precise enough.
+	// clockFastInterval replaces clockInterval until the estimate is precise.
 	clockFastInterval = 500 * time.Millisecond
-	// clockMaxFastSamples limits the use of clockFastInterval, because a slow or distant member never
-	// reaches clockTargetError.
+	// clockMaxFastSamples caps the number of consecutive samples at clockFastInterval. Without a cap, a slow
+	// or distant member that never reaches clockTargetError would be sampled at that rate forever.
 	clockMaxFastSamples = 20
-	// clockInitialSamples is the number of samples that a useful first estimate requires.
+	// clockInitialSamples is the number of samples needed for a useful first estimate.
 	clockInitialSamples = 2
 	// clockMaxFailures is the number of consecutive failures after which an estimate is too old to export.
 	clockMaxFailures = 3
@@ -78,7 +78,7 @@ type clockTracker struct {
 	members map[string]*memberClock // by URL
 }
 
-// memberClock samples the clock of one endpoint in the background.
+// memberClock samples one endpoint's clock in the background.
 type memberClock struct {
 	job
 	url     string
@@ -91,7 +91,7 @@ type memberClock struct {
 	samples             int
 	impreciseSamples    int // consecutive samples that left the error above clockTargetError
 	consecutiveFailures int
-	err                 error // error of the latest sample
+	err                 error // error from the latest sample
 }
 
 func newMemberClock(url string, d Deps) *memberClock {
@@ -108,7 +108,7 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 	c.members = map[string]*memberClock{}
 	for _, e := range o.Endpoints {
 		if !e.Up() {
-			continue // Drop the estimate, because the member may come back with a different clock.
+			continue // drop the estimate because the member may come back with a different clock
 		}
 
 		m := previous[e.URL]
@@ -119,7 +119,7 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 		c.members[e.URL] = m
 	}
 
-	// Wait briefly for new endpoints, so that their first scrape can already include an estimate.
+	// Wait briefly for new endpoints so that even their first scrape can include an estimate.
 	var errs []error
 	deadline := time.Now().Add(clockReadyTimeout)
 	for url, m := range c.members {
@@ -143,7 +143,7 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	}
 
 	turn, err := m.limit.Wait(ctx, clockTurnTimeout)
-	if err != nil {
+	if err != nil { // the job is being stopped
 		return 0
 	}
 	ctx, cancel := context.WithTimeout(ctx, clockRequestTimeout)
@@ -178,8 +178,8 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	return m.nextDelay()
 }
 
-// nextDelay returns the delay until the next sample, which is timed to reduce the error the most. It also
-// updates impreciseSamples. The caller must hold m.mu.
+// nextDelay returns the delay until the next sample, which is timed to reduce the error as much as possible.
+// nextDelay also updates impreciseSamples. The caller must hold m.mu.
 func (m *memberClock) nextDelay() time.Duration {
 	now := time.Now()
 	if _, maxError, _ := m.estimator.Estimate(now); maxError <= clockTargetError {
@@ -189,7 +189,8 @@ func (m *memberClock) nextDelay() time.Duration {
 	}
 
 	interval := clockInterval
-	if m.impreciseSamples > 0 && m.impreciseSamples <= clockMaxFastSamples {
+	isConverging := m.impreciseSamples > 0 && m.impreciseSamples <= clockMaxFastSamples
+	if isConverging {
 		interval = clockFastInterval
 	}
 	return time.Until(m.estimator.Next(now.Add(interval)))

@@ -2,14 +2,14 @@
 
 // Package collector exports the state of an etcd cluster as Prometheus metrics.
 //
-// To add the metrics of etcd_exporter to your own program, call [New] and register the result.
-// [New] and [Options] are the only stable API. Everything else is exported for etcd_exporter and may
-// change in any release.
+// To add etcd_exporter's metrics to your own program, call [New] and register the result. [New] and
+// [Options] are the only stable API. Everything else is exported for etcd_exporter and may change in any
+// release.
 //
-// The metrics are grouped into collectors that can be enabled separately, such as status and alarms.
-// Each collector is one file with its metrics and a function that reads an etcd.Observation. Work
-// that takes longer than a scrape, such as counting keys, runs in a background job, and the scrape
-// exports the latest result. To add a collector, write such a file and add its [Spec] to [All].
+// The metrics are grouped into collectors, such as status and alarms, that can be enabled separately. Each
+// collector lives in one file, which defines its metrics and a function that reads an etcd.Observation. Work
+// that takes longer than a scrape, such as counting keys, runs in a background job, and the scrape exports
+// the latest result. To add a collector, write such a file and add its [Spec] to [All].
 package collector
 
 import (
@@ -28,7 +28,7 @@ const Namespace = "etcdops"
 // Spec describes a collector: a group of metrics that is enabled with --collector.NAME.
 type Spec struct {
 	Name    string
-	Help    string // what the collector exports, and which requests it sends
+	Help    string // what the collector exports and which requests it sends
 	Default bool   // whether the collector is enabled by default
 	Metrics []*metric.Definition
 
@@ -36,16 +36,16 @@ type Spec struct {
 	Needs etcd.ObserveOption
 
 	// Expensive collectors run on only one exporter per cluster; see ActiveExporter. Their New function must
-	// not start a job, because New is also called on the exporters that do not run the collector.
+	// not start a job, because every exporter calls New, even if it does not run the collector.
 	Expensive bool
 
-	// New prepares the collector for one cluster. It returns nil if there is nothing to collect, for
-	// example if no backup store is configured.
+	// New prepares the collector for one cluster. It returns nil if there is nothing to collect, such as
+	// when no backup store is configured.
 	New func(Deps) Update
 }
 
-// Update adds the metrics of one scrape to out. It returns an error if some metrics could not be
-// collected. An endpoint that is down is not an error, because endpoint_up reports that.
+// Update adds one scrape's metrics to out. It returns an error if some metrics could not be collected. An
+// endpoint that is down is reported by endpoint_up and is not an error.
 type Update func(o *etcd.Observation, out *Output) error
 
 // All returns all collectors, in the order in which they run and are documented.
@@ -65,15 +65,15 @@ func All() []Spec {
 	}
 }
 
-// Deps holds what the collectors of one cluster need in addition to the observation.
+// Deps holds what a cluster's collectors need besides the observation.
 type Deps struct {
 	Jobs    *Jobs
 	Limits  Limits
 	Cluster *etcd.Cluster
 	Log     *slog.Logger
 
-	// LocalEndpoint is the endpoint of the local member if every member has its own exporter. Otherwise
-	// it is empty.
+	// LocalEndpoint is the local member's endpoint if every member has its own exporter, and is empty
+	// otherwise.
 	LocalEndpoint string
 
 	DataDirs         map[string]string // data directories on this host, by client URL

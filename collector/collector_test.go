@@ -34,8 +34,9 @@ func specNamed(name string) Spec {
 	return all[slices.IndexFunc(all, func(s Spec) bool { return s.Name == name })]
 }
 
-// gatherSeries returns the samples in out by series, such as endpoint_up{url="https://m1:2379"}. It fails
-// the test if a sample is invalid or its metric is not listed in spec.
+// gatherSeries returns the sample values in out, keyed by series, such as
+// endpoint_up{url="https://m1:2379"}. It fails the test if a sample is invalid or its metric is not listed
+// in spec.
 func gatherSeries(t *testing.T, spec Spec, out *Output) map[string]float64 {
 	t.Helper()
 
@@ -67,7 +68,7 @@ func gatherSeries(t *testing.T, spec Spec, out *Output) map[string]float64 {
 	return values
 }
 
-// checkSeries compares the series that are listed in want, and ignores all others.
+// checkSeries checks the series listed in want and ignores all other series.
 func checkSeries(t *testing.T, got, want map[string]float64) {
 	t.Helper()
 
@@ -207,6 +208,7 @@ func TestStatusHealthMembersAlarms(t *testing.T) {
 		"alarms": {
 			collector: "alarms",
 			change: func(o *etcd.Observation) {
+				// Member 7 is not in the member list, as if it had been removed.
 				o.Alarms = []etcd.Alarm{{MemberID: 1, Type: "NOSPACE"}, {MemberID: 7, Type: "CORRUPT"}}
 			},
 			want: map[string]float64{
@@ -251,6 +253,7 @@ func TestHostileLabels(t *testing.T) {
 		)
 		o.Alarms = []etcd.Alarm{
 			{MemberID: 1, Type: text},
+			// These two types become identical once the invalid UTF-8 is replaced.
 			{MemberID: 8, Type: text + "\xff"},
 			{MemberID: 8, Type: text + "\xfe"},
 		}
@@ -269,7 +272,7 @@ func TestHostileLabels(t *testing.T) {
 	}
 }
 
-// allMetrics returns the metrics that are documented in docs/metrics.md.
+// allMetrics returns the exporter's metrics that are documented in docs/metrics.md.
 func allMetrics() []*metric.Definition {
 	metrics := slices.Concat(ExporterMetrics(), ProcessMetrics())
 	for _, spec := range All() {
@@ -300,7 +303,7 @@ func TestTables(t *testing.T) {
 		out.Add(m, 1, make([]string, len(m.Labels))...)
 	}
 
-	// The linter also requires a help text.
+	// Besides checking the names, the linter requires help text for every metric.
 	problems, err := testutil.CollectAndLint(out.samples)
 	must(t, err)
 	for _, problem := range problems {
@@ -309,7 +312,7 @@ func TestTables(t *testing.T) {
 }
 
 // TestAllMetricsAreListed catches a metric variable that was not added to its Spec. The compiler cannot
-// detect that, and the metric would be missing from the documentation.
+// detect this mistake, which would leave the metric out of the documentation.
 func TestAllMetricsAreListed(t *testing.T) {
 	listed := map[string]bool{}
 	for _, m := range allMetrics() {
@@ -354,7 +357,7 @@ func TestDefaultCollectors(t *testing.T) {
 	}
 }
 
-// TestCompareHashes verifies that only hashes of the same revision range are compared.
+// TestCompareHashes verifies that hashes are compared only if they cover the same revision range.
 func TestCompareHashes(t *testing.T) {
 	same := etcd.KVHash{Hash: 7, CompactRevision: 20, HashRevision: 50}
 	restarted := etcd.KVHash{Hash: 8, CompactRevision: 50, HashRevision: 50}
@@ -375,7 +378,7 @@ func TestCompareHashes(t *testing.T) {
 		o.Join(nil, nil)
 		byMember := map[uint64]etcd.KVHash{}
 		for i, hash := range test.hashes {
-			byMember[uint64(i+1)] = hash
+			byMember[uint64(i+1)] = hash // member IDs start at 1
 		}
 
 		got := "unknown"
@@ -388,7 +391,8 @@ func TestCompareHashes(t *testing.T) {
 	}
 }
 
-// TestJob verifies that a job survives a panic, runs until it is idle, and is stopped by Stop.
+// TestJob verifies that a job survives a panic and runs until its idle timeout, and that no job starts after
+// Stop.
 func TestJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var runs atomic.Int64
@@ -401,6 +405,8 @@ func TestJob(t *testing.T) {
 		jobs := NewJobs(t.Context())
 		j := &job{jobs: jobs, log: slog.New(slog.DiscardHandler), run: run, idleTimeout: 10 * time.Second}
 
+		// Reset the idle timeout just before the job retries after its panic. The job then runs once per
+		// second until the timeout expires.
 		j.keepRunning()
 		time.Sleep(panicDelay - time.Second)
 		j.keepRunning()
@@ -415,8 +421,8 @@ func TestJob(t *testing.T) {
 	})
 }
 
-// TestBackup verifies that the store is listed every check_interval, independently of scrapes, and that
-// the age keeps growing between listings.
+// TestBackup verifies that the store is listed every check_interval, independently of scrapes, and that the
+// backup's age keeps growing between listings.
 func TestBackup(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "a.db")
@@ -479,7 +485,7 @@ func TestBackup(t *testing.T) {
 			`backup_age_seconds{store="local"}`: 3690,
 		})
 
-		// The directory returns, with the result of the drill.
+		// The directory reappears, and the drill result becomes readable.
 		must(t, os.Rename(dir+"-gone", dir))
 		got, _ = scrapeAfter(time.Minute)
 		checkSeries(t, got, map[string]float64{
@@ -492,7 +498,7 @@ func TestBackup(t *testing.T) {
 	})
 }
 
-// TestTooManyScrapes verifies that a scrape waits for a free slot, and gives up at its timeout.
+// TestTooManyScrapes verifies that a scrape waits for a free slot and gives up when its timeout expires.
 func TestTooManyScrapes(t *testing.T) {
 	s := NewScraper([]string{"status"}, Deps{Log: slog.New(slog.DiscardHandler)})
 	if !s.slots.TryAcquire(maxScrapes) {

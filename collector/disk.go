@@ -14,7 +14,7 @@ import (
 
 // Disk is a file system that a member writes to.
 type Disk struct {
-	WAL  bool    // whether it holds the write-ahead log but not the database
+	WAL  bool    // whether the disk holds the write-ahead log but not the database
 	Free float64 // bytes available to unprivileged users
 	Size float64 // total bytes
 
@@ -24,7 +24,7 @@ type Disk struct {
 	device string // identifies the file system
 }
 
-// Name returns the value of the disk label, either data or wal.
+// Name returns the value of the disk label, either "data" or "wal".
 func (d Disk) Name() string {
 	if d.WAL {
 		return "wal"
@@ -32,7 +32,7 @@ func (d Disk) Name() string {
 	return "data"
 }
 
-// addDisks adds the file system metrics of the member at url. Either directory may be "" if it is unknown.
+// addDisks adds file system metrics for the member at url. Pass "" for a directory that is unknown.
 func addDisks(out *Output, url, dataDir, walDir string) error {
 	data, dataErr := readDisk(dataDir)
 	if data != nil {
@@ -43,8 +43,8 @@ func addDisks(out *Output, url, dataDir, walDir string) error {
 
 	wal, walErr := readDisk(walDir)
 	if walDir == "" && data != nil {
-		// The default WAL directory may be a mount point or a symbolic link to another disk. Errors are
-		// ignored, because usually only the user that runs etcd can look inside the data directory.
+		// The default WAL directory may be a mount point or a symbolic link to another disk. Ignore errors
+		// because the data directory is usually accessible only to the user who runs etcd.
 		wal, _ = readDisk(filepath.Join(dataDir, "member", "wal"))
 	}
 

@@ -8,11 +8,11 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// maxRevisionLag is how many revisions a member can be behind and still count as up to date. Some lag
-// is normal, because members report their revisions at slightly different times.
+// maxRevisionLag is how many revisions a member can be behind and still count as up to date. Some lag is
+// normal because members report their revisions at slightly different times.
 const maxRevisionLag = 1000
 
-// Background jobs try endpoints in the order of these ranks.
+// Background jobs try the endpoints with the lowest rank first.
 const (
 	rankFollower = iota
 	rankLearner
@@ -21,7 +21,8 @@ const (
 )
 
 // backgroundEndpoints returns the endpoints that background jobs can read from, in order of preference.
-// Unlike Observation.MemberForReads, it does not require a quorum, because these jobs use serializable reads.
+// These jobs use serializable reads, so unlike Observation.MemberForReads, this function does not require a
+// quorum.
 func backgroundEndpoints(o *etcd.Observation) []etcd.EndpointState {
 	var endpoints []etcd.EndpointState
 	for _, e := range o.Endpoints {

@@ -49,8 +49,8 @@ const (
 	// hashSettleTime is how long to wait after a compaction before comparing hashes. Members compact
 	// at their own pace, and the hash at a revision keeps changing until they have finished.
 	hashSettleTime = 30 * time.Second
-	// hashInterval is the time between two comparisons at the same revision. To compute a hash, a
-	// member may have to read its whole database, which delays writes.
+	// hashInterval is the time between comparisons at the same revision. It is long because a member may
+	// have to read its whole database to compute a hash, which delays writes.
 	hashInterval = 10 * time.Minute
 	// hashPollInterval is how often the job checks whether a comparison is due.
 	hashPollInterval = 10 * time.Second
@@ -99,7 +99,7 @@ func (h *hashChecker) update(o *etcd.Observation, out *Output) error {
 	return errors.Join(o.CompactErr, h.err)
 }
 
-// check compares the hashes if a comparison is due, and returns the delay until the next check.
+// check compares the hashes if a comparison is due and returns the delay until the next check.
 func (h *hashChecker) check(ctx context.Context) time.Duration {
 	h.mu.Lock()
 	o := h.lastObservation
@@ -129,7 +129,7 @@ func (h *hashChecker) check(ctx context.Context) time.Duration {
 	return hashPollInterval
 }
 
-// fetchHashes requests the hash at a revision from one voter at a time, and returns the hashes by member ID.
+// fetchHashes asks one voter at a time for its hash at the given revision. The result is keyed by member ID.
 func (h *hashChecker) fetchHashes(
 	ctx context.Context, o *etcd.Observation, revision int64,
 ) (map[uint64]etcd.KVHash, error) {
@@ -156,8 +156,8 @@ func (h *hashChecker) fetchHashes(
 
 // isUnexpectedHashError reports whether a HashKV error should fail the collector.
 func isUnexpectedHashError(err error) bool {
-	// ErrCompacted is expected after another compaction. Versions before etcd 3.5.5 always return it,
-	// because they cannot hash the compacted revision.
+	// ErrCompacted is expected after another compaction. Versions before etcd 3.5.5 cannot hash the
+	// compacted revision, so they always return this error.
 	if errors.Is(err, etcd.ErrCompacted) {
 		return false
 	}
@@ -167,8 +167,8 @@ func isUnexpectedHashError(err error) bool {
 	return ok && etcdErr.FromServer
 }
 
-// compareHashes reports whether all voters have the same hash. Only hashes of the same revision range
-// are comparable, and a member reports a different range after a restart.
+// compareHashes reports whether all voters have the same hash. Hashes are comparable only if they cover the
+// same revision range, and a member reports a different range after a restart.
 //
 // known is true if two comparable hashes differ, or if there are at least two voters and all of them
 // returned comparable hashes.

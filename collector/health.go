@@ -38,7 +38,7 @@ func healthCollector() Spec {
 	}
 }
 
-// SlowRead is the default threshold of the EtcdRequestsSlow alert for a linearizable read.
+// SlowRead is the linearizable read latency above which the EtcdRequestsSlow alert fires by default.
 const SlowRead = 250 * time.Millisecond
 
 // SlowReads counts consecutive linearizable reads that succeeded but took longer than SlowRead.
@@ -47,10 +47,10 @@ type SlowReads struct {
 	Count int
 }
 
-// healthTracker counts slow reads across scrapes, so that the status page can ignore a single outlier.
+// healthTracker counts slow reads across scrapes so that the status page can ignore a single outlier.
 type healthTracker struct {
 	mu   sync.Mutex
-	slow map[string]SlowReads // by endpoint; replaced on every scrape, because earlier Results share the map
+	slow map[string]SlowReads // by endpoint; replaced on every scrape because earlier Results share the map
 }
 
 // recordSlowReads records the slow reads in o and returns the endpoints whose latest read was slow.
@@ -79,7 +79,7 @@ func (h *healthTracker) recordSlowReads(o *etcd.Observation) map[string]SlowRead
 func (h *healthTracker) update(o *etcd.Observation, out *Output) error {
 	out.SlowReads = h.recordSlowReads(o)
 
-	learners := map[string]bool{} // from the member list, so it includes learners that are down
+	learners := map[string]bool{} // by URL; built from the member list to include learners that are down
 	for _, m := range o.Members {
 		learners[m.URL] = m.Learner
 	}

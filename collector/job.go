@@ -12,7 +12,7 @@ import (
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// Jobs runs the background work of one cluster.
+// Jobs runs a cluster's background work.
 type Jobs struct {
 	ctx    context.Context //nolint:containedctx // the lifetime of the jobs
 	cancel context.CancelFunc
@@ -73,7 +73,7 @@ type job struct {
 // panicDelay is how long a job waits before it retries a task that panicked.
 const panicDelay = time.Minute
 
-// keepRunning resets the idle timeout, and starts the job if it is not running.
+// keepRunning resets the idle timeout and starts the job if it is not running.
 func (j *job) keepRunning() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -94,7 +94,7 @@ func (j *job) loop(ctx context.Context) {
 	}
 }
 
-// stopIfIdle marks the job as stopped if the idle timeout has expired, and reports whether it did.
+// stopIfIdle marks the job as stopped and returns true if the idle timeout has expired.
 func (j *job) stopIfIdle() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -104,8 +104,8 @@ func (j *job) stopIfIdle() bool {
 	return isIdle
 }
 
-// runOnce performs the task. It recovers from panics, because tasks parse untrusted data from etcd
-// and from files.
+// runOnce performs the task. It recovers from panics because tasks parse untrusted data from etcd and from
+// files.
 func (j *job) runOnce(ctx context.Context) (delay time.Duration) {
 	defer func() {
 		if r := recover(); r != nil {

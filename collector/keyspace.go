@@ -71,7 +71,7 @@ const (
 	scanDelayFactor = 100
 	// maxScanDelay caps the delay that results from scanDelayFactor.
 	maxScanDelay = 15 * time.Minute
-	// maxIdleScans is the number of intervals for which scans continue after the last scrape.
+	// maxIdleScans is how many scan intervals may pass without a scrape before scanning stops.
 	maxIdleScans = 10
 	// scanTurnTimeout is how long a hung request can delay the scans of other prefixes.
 	scanTurnTimeout = 3 * time.Second
@@ -116,7 +116,7 @@ func newKeyspaceUpdate(d Deps) Update {
 	return set.update
 }
 
-// keyspaceSet holds all prefixes of a cluster and the state that they share.
+// keyspaceSet holds a cluster's prefixes and their shared state.
 type keyspaceSet struct {
 	keyspaces []*Keyspace
 	finder    keyspace.Finder
@@ -131,8 +131,7 @@ func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// unmatchedKeys returns the number of keys in etcd if none of them is under a configured prefix.
-// Otherwise it returns 0.
+// unmatchedKeys returns the number of keys in etcd if no key is under a configured prefix, and 0 otherwise.
 func (s *keyspaceSet) unmatchedKeys() int64 {
 	for _, k := range s.keyspaces {
 		hasKeys := k.ownCount().Keys > 0
@@ -144,7 +143,7 @@ func (s *keyspaceSet) unmatchedKeys() int64 {
 	return s.keyspaces[0].keysElsewhere.Load()
 }
 
-// warnIfUnmatched logs a warning the first time that none of the prefixes matches a key.
+// warnIfUnmatched logs a one-time warning if no key is under a configured prefix.
 func (s *keyspaceSet) warnIfUnmatched() {
 	keys := s.unmatchedKeys()
 	if keys == 0 {
@@ -168,9 +167,10 @@ type Keyspace struct {
 	counter *keyspace.Counter
 	set     *keyspaceSet
 
-	// lastRequestTime is the time that the previous scan spent in requests.
+	// lastRequestTime is how long the previous scan spent waiting for requests.
 	lastRequestTime time.Duration
-	// keysElsewhere is the number of keys outside the prefix. It is only counted if the prefix has no keys.
+	// keysElsewhere is the number of keys outside the prefix. It is updated only when the prefix has no
+	// keys.
 	keysElsewhere atomic.Int64
 
 	mu              sync.Mutex
@@ -185,10 +185,10 @@ type KeyCount struct {
 	FinishedAt time.Time     // when the last complete scan finished; zero if there was none
 	Took       time.Duration // duration of the last complete scan
 	Attempted  bool          // whether any scan has finished, successfully or not
-	Err        error         // error of the latest scan
+	Err        error         // error from the latest scan
 
-	// Unmatched is the number of keys in etcd if none of the configured prefixes matches a key, and 0
-	// otherwise. It is only set for the first prefix.
+	// Unmatched is the number of keys in etcd if no key is under a configured prefix, and 0 otherwise. It is
+	// set only for the first prefix.
 	Unmatched int64
 }
 
@@ -213,7 +213,7 @@ func (k *Keyspace) Count() KeyCount {
 	return c
 }
 
-// ownCount is like Count, but leaves out Unmatched, which depends on the other prefixes.
+// ownCount is like Count but omits Unmatched, which depends on the other prefixes.
 func (k *Keyspace) ownCount() KeyCount {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -246,7 +246,7 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 
 	out.Add(keyspaceKeys, float64(c.Keys), prefix)
 	if c.Unmatched > 0 {
-		// These keys are not grouped, because the key names of an unknown application may be private.
+		// These keys are not grouped, because an unknown application's key names may be private.
 		out.Add(keyspaceKeys, float64(c.Unmatched), "")
 	}
 
@@ -259,10 +259,11 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	return c.Err
 }
 
-// scan counts the keys once, trying the next member if one fails. It returns the delay until the next scan.
+// scan counts the keys once and returns the delay until the next scan. If a member fails, scan tries the
+// next member.
 func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	turn, err := k.limit.Wait(ctx, scanTurnTimeout)
-	if err != nil {
+	if err != nil { // the job is being stopped
 		return 0
 	}
 	defer turn.End()
@@ -290,7 +291,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
-			if errors.Is(err, etcd.ErrPermissionDenied) { // the other members would deny it too
+			if errors.Is(err, etcd.ErrPermissionDenied) { // the other members would deny access too
 				break
 			}
 			continue
@@ -312,7 +313,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 
 	if len(errs) == 0 {
 		k.recordError(errors.New("no endpoint is responding"))
-		return time.Second
+		return time.Second // no request was sent, so retrying soon puts no load on etcd
 	}
 	k.recordError(errors.Join(errs...))
 	return k.nextDelay(requestTime)
@@ -332,12 +333,12 @@ func (c turnClient) Range(ctx context.Context, request etcd.RangeRequest) (etcd.
 	return c.client.Range(ctx, request)
 }
 
-// handleEmptyPrefix is called when the prefix has no keys. If the prefix is under /registry/ but the
-// API server uses another root, as in OpenShift, it switches to that root and returns true. Otherwise
-// it records how many keys belong to other applications.
+// handleEmptyPrefix is called when the prefix has no keys. If the prefix is under /registry/ but the API
+// server uses another root, as in OpenShift, handleEmptyPrefix switches to that root and returns true.
+// Otherwise, it records how many keys belong to other applications.
 func (k *Keyspace) handleEmptyPrefix(ctx context.Context, api keyspace.API) (switched bool) {
 	newPrefix, keysElsewhere, err := k.locateKeys(ctx, api)
-	if err != nil { // expected if the etcd user can only read the prefix
+	if err != nil { // expected if the etcd user can read only the prefix
 		k.log.Debug("cannot look for keys outside the prefix", "prefix", k.Prefix, "err", err)
 	}
 
@@ -350,13 +351,14 @@ func (k *Keyspace) handleEmptyPrefix(ctx context.Context, api keyspace.API) (swi
 	return true
 }
 
-// locateKeys is called for a prefix that has no keys. It returns either the equivalent prefix under the
-// API server's root, or the number of keys that belong to other applications.
+// locateKeys is called for a prefix that has no keys. It returns either the equivalent prefix under the API
+// server's root or the number of keys that belong to other applications.
 func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (newPrefix string, keysElsewhere int64, err error) {
 	suffix, usesDefaultRoot := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
 	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
 
-	// A custom prefix is never switched, and keys elsewhere are only reported if no prefix has any keys.
+	// Skip the search if it cannot matter: a custom prefix is never switched, and keys elsewhere are
+	// reported only if no prefix has any keys.
 	if !usesDefaultRoot && slices.ContainsFunc(k.set.keyspaces, hasKeys) {
 		return "", 0, nil
 	}
@@ -389,8 +391,8 @@ func (k *Keyspace) switchPrefix(prefix string) {
 	k.counter = keyspace.New(prefix, k.MaxGroups)
 }
 
-// nextDelay returns the delay until the next scan. The delay only exceeds the configured interval after
-// two slow scans in a row, because a single scan may have been slowed down by a defragmentation.
+// nextDelay returns the delay until the next scan. The delay exceeds the configured interval only after two
+// slow scans in a row, because a single slow scan may be due to defragmentation.
 func (k *Keyspace) nextDelay(requestTime time.Duration) time.Duration {
 	shorterRequestTime := min(requestTime, k.lastRequestTime)
 	k.lastRequestTime = requestTime
@@ -407,7 +409,7 @@ func (k *Keyspace) recordResult(result keyspace.Result, start time.Time) {
 	k.count = KeyCount{Result: result, FinishedAt: now, Took: now.Sub(start), Attempted: true}
 }
 
-// recordError records a failed scan, and keeps the result of the last complete one.
+// recordError records a failed scan but keeps the result of the last complete scan.
 func (k *Keyspace) recordError(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

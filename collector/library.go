@@ -22,17 +22,17 @@ const defaultTimeout = 5 * time.Second
 
 // Options configures the collector that New returns. Only Endpoints is required.
 type Options struct {
-	// Endpoints are the client URLs of the members, such as https://10.0.0.1:2379.
+	// Endpoints are the members' client URLs, such as https://10.0.0.1:2379.
 	Endpoints []string
 	// Discover adds the client URLs from the member list to Endpoints.
 	Discover bool
 
-	// CAFile is a PEM file with the CA certificates that verify the members. The default is the
-	// system's certificate pool. Like the other files, it is reloaded when it changes.
+	// CAFile is a PEM file with the CA certificates used to verify the members. The default is the system's
+	// certificate pool. Like the other files, CAFile is reloaded when it changes.
 	CAFile string
 	// CertFile is a PEM file with the client certificate.
 	CertFile string
-	// KeyFile is a PEM file with the private key of the client certificate.
+	// KeyFile is a PEM file with the client certificate's private key.
 	KeyFile string
 	// ServerName is the name to verify in the members' certificates. The default is the host in
 	// each URL.
@@ -40,11 +40,11 @@ type Options struct {
 
 	// Username is the etcd user, if authentication is enabled.
 	Username string
-	// PasswordFile is a file with the password of the etcd user.
+	// PasswordFile is a file with the etcd user's password.
 	PasswordFile string
 
-	// Collectors names the groups of metrics to export, such as "status" and "alarms". They are
-	// listed in docs/metrics.md. If it is empty, the default collectors of etcd_exporter are used.
+	// Collectors names the groups of metrics to export, such as "status" and "alarms". See docs/metrics.md
+	// for the full list. If Collectors is empty, etcd_exporter's default collectors are used.
 	Collectors []string
 	// Timeout is the maximum duration of a scrape. The default is 5 seconds.
 	Timeout time.Duration
@@ -55,9 +55,9 @@ type Options struct {
 // New returns a Prometheus collector for one etcd cluster. It returns an error if the options are
 // invalid or a file cannot be read.
 //
-// The collector connects during the first scrape, and only reads from etcd. An unreachable member is
-// not an error: it is reported as etcdops_endpoint_up 0. Metrics that are computed in the background,
-// such as key counts, appear in later scrapes.
+// The collector connects during the first scrape and never writes to etcd. An unreachable member is not an
+// error; it is reported as etcdops_endpoint_up 0. Metrics that are computed in the background, such as key
+// counts, appear in later scrapes.
 //
 // Cancel ctx to stop the background work and close the connections. After that, the collector
 // exports nothing.
@@ -126,7 +126,7 @@ func (o Options) config() (*config.Config, error) {
 	cluster.TLS = config.TLS{CAFile: o.CAFile, CertFile: o.CertFile, KeyFile: o.KeyFile, ServerName: o.ServerName}
 	cluster.Auth = config.Auth{Username: o.Username, PasswordFile: o.PasswordFile}
 
-	// Errors must name the fields of Options, not those of the configuration file.
+	// Error messages must refer to the fields of Options rather than to configuration file settings.
 	optionNames := map[string]string{
 		"clusters[0].endpoints":          "Options.Endpoints",
 		"clusters[0].tls":                "TLS options",

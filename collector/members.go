@@ -130,7 +130,8 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// addMembers adds the series of each member, and counts the learners and the unstarted and unmonitored members.
+// addMembers adds each member's series, along with the number of learners, unstarted members, and
+// unmonitored members.
 func addMembers(o *etcd.Observation, out *Output) {
 	var learners, unstarted, unmonitored int
 	for _, m := range o.Members {
@@ -169,7 +170,7 @@ func addUnlistedEndpoints(o *etcd.Observation, out *Output) {
 	out.Add(clusterEndpointsUnlisted, float64(unlisted))
 }
 
-// addVoterCounts adds the number of voters, the number of healthy voters and the quorum size.
+// addVoterCounts adds the number of voters, the number of healthy voters, and the quorum size.
 func addVoterCounts(o *etcd.Observation, out *Output) {
 	voters := o.VoterHealth()
 	healthy := 0
@@ -186,7 +187,8 @@ func addVoterCounts(o *etcd.Observation, out *Output) {
 	if anyHealthKnown {
 		out.Add(clusterVotersHealthy, float64(healthy))
 	}
-	// Without a member list, the endpoints count as voters, but only if the health of at least one is known.
+	// Without a member list, the endpoints count as voters, provided that at least one endpoint's health is
+	// known.
 	if anyHealthKnown || len(o.Members) > 0 {
 		out.Add(clusterMembers, float64(len(voters)), "voter")
 		out.Add(clusterQuorumSize, float64(etcd.QuorumSize(len(voters))))

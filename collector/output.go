@@ -14,12 +14,12 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// Results holds the findings of a scrape in the form that the status page needs.
+// Results holds a scrape's findings in the form that the status page needs.
 type Results struct {
 	*etcd.Observation
 	Clocks         map[string]ClockSkew // by endpoint
 	Disks          map[string][]Disk    // by endpoint
-	Certificates   []Certificate        // sorted by expiry
+	Certificates   []Certificate        // sorted by expiration date
 	SlowReads      map[string]SlowReads // by endpoint
 	Hash           *HashResult          // nil if the members' data has not been compared
 	ActiveExporter *ActiveExporter      // nil unless every member has its own exporter
@@ -28,11 +28,11 @@ type Results struct {
 	Failing        map[string]error // by collector name
 }
 
-// Output receives the samples and the results of one scrape.
+// Output collects one scrape's samples and results.
 type Output struct {
 	Results
 	samples samples
-	seen    map[string]bool // series that have a sample
+	seen    map[string]bool // series that already have a sample
 }
 
 func newOutput(o *etcd.Observation) *Output {
@@ -47,10 +47,10 @@ func newOutput(o *etcd.Observation) *Output {
 	}
 }
 
-// Add adds a sample. The label values must be in the order of m.Labels.
+// Add adds a sample. The label values must be in the same order as m.Labels.
 //
-// Label values come from etcd and are not trusted. Invalid UTF-8 is replaced, and only the first
-// sample of a series is kept, because a duplicate would fail the whole scrape.
+// Label values come from etcd and are untrusted. Add replaces invalid UTF-8 and keeps only the first sample
+// of each series, because a duplicate would fail the whole scrape.
 func (out *Output) Add(m *metric.Definition, value float64, labelValues ...string) {
 	for i := range labelValues {
 		labelValues[i] = strings.ToValidUTF8(labelValues[i], "\uFFFD")
@@ -71,15 +71,15 @@ func (out *Output) AddBool(m *metric.Definition, value bool, labelValues ...stri
 	out.Add(m, metric.Bool(value), labelValues...)
 }
 
-// AddCondition adds 1 for True and 0 for False. It adds nothing for Unknown, because missing
-// information must not look like a zero.
+// AddCondition adds 1 for True and 0 for False. It adds nothing for Unknown so that missing information is
+// not mistaken for a zero.
 func (out *Output) AddCondition(m *metric.Definition, c etcd.Condition, labelValues ...string) {
 	if c.Status != etcd.Unknown {
 		out.AddBool(m, c.Status == etcd.True, labelValues...)
 	}
 }
 
-// samples is a finished scrape. It implements prometheus.Collector.
+// samples holds the samples from a finished scrape. It implements prometheus.Collector.
 type samples []prometheus.Metric
 
 // Describe sends nothing, which makes samples an unchecked collector.
@@ -101,5 +101,5 @@ func (s samples) gather() ([]*dto.MetricFamily, error) {
 	return registry.Gather()
 }
 
-// unixSeconds returns the value of a timestamp metric, with millisecond precision.
+// unixSeconds converts t to Unix time in seconds, with millisecond precision.
 func unixSeconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }

@@ -4,7 +4,7 @@ package collector
 
 import "github.com/etcdops/etcdops/internal/metric"
 
-// These metrics describe the etcd_exporter process, which sets their values.
+// These metrics describe the etcd_exporter process. They are set by the program rather than by a collector.
 var (
 	ReloadSuccessful = gauge(
 		"exporter_config_last_reload_successful",
@@ -33,7 +33,7 @@ var (
 	)
 )
 
-// ProcessMetrics returns the metrics that are on /metrics regardless of the number of clusters.
+// ProcessMetrics returns the metrics that are served at /metrics regardless of the number of clusters.
 func ProcessMetrics() []*metric.Definition {
 	return []*metric.Definition{
 		ReloadSuccessful,

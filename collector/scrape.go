@@ -49,10 +49,10 @@ func ExporterMetrics() []*metric.Definition {
 }
 
 const (
-	// maxScrapes limits the concurrent scrapes of a cluster, so that monitoring cannot overload etcd.
-	// Identical scrapes count as one.
+	// maxScrapes limits concurrent scrapes of a cluster so that monitoring cannot overload etcd. Identical
+	// scrapes count as a single scrape.
 	maxScrapes = 10
-	// connectTurnTimeout is how long a cluster's first scrape can delay the next cluster's.
+	// connectTurnTimeout is how long one cluster's first scrape can hold up another cluster's first scrape.
 	connectTurnTimeout = time.Second
 	// maxResponseReserve is the maximum time that a scrape reserves for writing its response.
 	maxResponseReserve = 500 * time.Millisecond
@@ -63,7 +63,7 @@ const (
 var errStarved = errors.New("requests timed out while the exporter was waiting for a CPU, " +
 	"so the state of the cluster is unknown: give the exporter more CPU or use --shard")
 
-// Scraper collects the metrics of one cluster. It is safe for concurrent use.
+// Scraper collects one cluster's metrics. It is safe for concurrent use.
 type Scraper struct {
 	cluster       *etcd.Cluster
 	enabled       []enabledCollector
@@ -131,11 +131,11 @@ func (s *Scraper) Names() []string {
 // Last returns the results of the latest scrape that ran all collectors, or nil if there was none.
 func (s *Scraper) Last() *Results { return s.last.Load() }
 
-// Start runs the first scrape, which opens the connections, starts the key counts and fills the
-// status page.
+// Start runs the first scrape, which opens the connections, starts counting keys, and populates the status
+// page.
 //
-// If Limits.Connecting is set, Start first waits for its turn. In that case, Start must be called
-// exactly once, because other scrapes send no requests until Start has gotten its turn.
+// If Limits.Connecting is set, Start first waits for its turn. Other scrapes send no requests until that
+// wait is over, so Start must then be called exactly once.
 func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
 	turn, err := s.connecting.Wait(ctx, connectTurnTimeout)
 	if err != nil {
@@ -163,11 +163,11 @@ func (s *Scraper) awaitStart(timeout time.Duration) bool {
 	}
 }
 
-// Scrape observes the cluster and returns its metrics within the timeout. If only is not empty, it
-// names the collectors to run.
+// Scrape observes the cluster and returns its metrics within the timeout. It runs the collectors named in
+// only, or all enabled collectors if only is empty.
 //
-// Problems with etcd are reported as metrics. Scrape returns an error if ctx is canceled, or if the
-// timeout expires while it is waiting for other scrapes to finish.
+// Problems with etcd are reported as metrics. Scrape returns an error if ctx is canceled or if the timeout
+// expires while Scrape is waiting for other scrapes to finish.
 func (s *Scraper) Scrape(ctx context.Context, only []string, timeout time.Duration) ([]*dto.MetricFamily, error) {
 	result, err := s.sharedScrape(ctx, only, timeout)
 	if err != nil || result == nil {
@@ -184,7 +184,7 @@ func (s *Scraper) sharedScrape(ctx context.Context, only []string, timeout time.
 		return nil, nil
 	}
 
-	// The order of the names and any duplicates must not affect the key.
+	// Normalize the names so that their order and any duplicates do not affect the singleflight key.
 	only = slices.Compact(slices.Sorted(slices.Values(only)))
 	key := fmt.Sprint(only, timeout)
 	shared := s.inFlight.DoChan(key, func() (any, error) {
@@ -217,13 +217,14 @@ func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 		}
 	}
 
-	// Wait for at most a quarter of the timeout, which leaves enough time to connect and send the requests.
+	// Wait no longer than a quarter of the timeout, leaving enough time to connect and send the requests.
 	deadline, _ := ctx.Deadline()
 	if !s.awaitStart(time.Until(deadline) / 4) {
 		return failedScrapeSamples()
 	}
 
-	// Requests time out shortly before the scrape does, which leaves time to write the response.
+	// Make the etcd requests time out early, reserving a fifth of the remaining time (at most
+	// maxResponseReserve) for writing the response.
 	remaining := time.Until(deadline)
 	reserve := min(remaining/5, maxResponseReserve)
 	requestCtx, cancel := context.WithTimeout(ctx, remaining-reserve)
@@ -248,8 +249,8 @@ func failedScrapeSamples() samples {
 	return samples{collectorSuccess.Sample(0, requestsCollector)}
 }
 
-// Collect converts an existing observation to metrics. If only is not empty, it names the collectors
-// to run.
+// Collect converts an existing observation to metrics. It runs the collectors named in only, or all enabled
+// collectors if only is empty.
 func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFamily, error) {
 	return s.runCollectors(o, only).gather()
 }
@@ -278,7 +279,7 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 
 	if len(only) == 0 { // all collectors were selected
 		out.AddBool(collectorSuccess, true, requestsCollector)
-		s.last.Store(new(out.Results)) // a copy, because a pointer into out would keep the samples alive
+		s.last.Store(new(out.Results)) // store a copy because a pointer into out would keep the samples alive
 	}
 	return out.samples
 }
@@ -301,8 +302,8 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
 }
 
-// recoverPanic calls f and converts a panic to an error, so that a panic fails only one collector instead
-// of the whole scrape.
+// recoverPanic calls f and converts a panic to an error so that one collector's panic does not fail the
+// whole scrape.
 func recoverPanic(f func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -312,7 +313,7 @@ func recoverPanic(f func() error) (err error) {
 	return f()
 }
 
-// logActiveExporter logs when another exporter becomes the active one.
+// logActiveExporter logs a message when the active exporter changes.
 func (s *Scraper) logActiveExporter(active ActiveExporter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -323,7 +324,7 @@ func (s *Scraper) logActiveExporter(active ActiveExporter) {
 	s.lastActive = active
 }
 
-// logStateChange logs when a collector starts failing and when it recovers.
+// logStateChange logs a message when a collector starts failing and when it recovers.
 func (s *Scraper) logStateChange(name string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,15 +10,15 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// ActiveExporter identifies the exporter that runs the expensive collectors when every member has its own exporter.
-// The other exporters are on standby.
+// ActiveExporter identifies the exporter that runs the expensive collectors when every member has its own
+// exporter. The other exporters are on standby.
 type ActiveExporter struct {
 	Member string // name of the active exporter's member; empty if no voter is responding
 	IsSelf bool   // whether this process is the active exporter
 }
 
-// selectActiveExporter selects the exporter of the responding voter with the lowest ID. Exporters that see the
-// same members make the same choice, which requires neither a write nor a quorum. localURL is the
+// selectActiveExporter finds the responding voter with the lowest ID and selects that voter's exporter.
+// Exporters that see the same members make the same choice, so no write or quorum is needed. localURL is the
 // endpoint of this exporter's member.
 func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 	for _, m := range o.Voters() {
@@ -29,7 +29,7 @@ func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 			continue
 		}
 
-		// The member may be known under a different URL than localURL, so also compare member IDs.
+		// The member may be known by a URL other than localURL, so also compare member IDs.
 		isLocal := m.URL == localURL || slices.ContainsFunc(o.Endpoints, func(e etcd.EndpointState) bool {
 			return e.URL == localURL && e.Up() && e.Status.MemberID == m.ID
 		})
@@ -38,7 +38,7 @@ func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 	return ActiveExporter{}
 }
 
-// standby runs an expensive collector only while this exporter is the active one.
+// standby runs an expensive collector only while this process is the active exporter.
 type standby struct {
 	spec Spec
 	deps Deps

@@ -10,6 +10,7 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
+// TestJobsEndWithTheDuty verifies that an expensive collector's jobs run only while this exporter is active.
 func TestJobsEndWithTheDuty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		running := 0
@@ -26,22 +27,23 @@ func TestJobsEndWithTheDuty(t *testing.T) {
 
 		activate := func() { s.activate() }
 		steps := []struct {
+			name        string
 			do          func()
 			wantRunning int
 		}{
-			{do: s.deactivate, wantRunning: 0},
-			{do: activate, wantRunning: 1},
-			{do: activate, wantRunning: 1},
-			{do: s.deactivate, wantRunning: 0},
-			{do: activate, wantRunning: 1},
-			{do: jobs.Stop, wantRunning: 0},
+			{name: "start on standby", do: s.deactivate, wantRunning: 0},
+			{name: "become active", do: activate, wantRunning: 1},
+			{name: "stay active", do: activate, wantRunning: 1},
+			{name: "return to standby", do: s.deactivate, wantRunning: 0},
+			{name: "become active again", do: activate, wantRunning: 1},
+			{name: "shut down", do: jobs.Stop, wantRunning: 0},
 		}
 
-		for i, step := range steps {
+		for _, step := range steps {
 			step.do()
 			synctest.Wait()
 			if running != step.wantRunning {
-				t.Errorf("%d jobs are running after step %d, want %d", running, i, step.wantRunning)
+				t.Errorf("%s: %d jobs are running, want %d", step.name, running, step.wantRunning)
 			}
 		}
 	})

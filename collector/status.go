@@ -153,8 +153,8 @@ func statusCollector() Spec {
 func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 	var errs []error
 	for _, e := range o.Endpoints {
-		// Disks are also read while the member is down, because a full disk may be the cause. Errors are
-		// ignored in that case, because the directories may not exist.
+		// Read the disks even while the member is down, because a full disk may be the cause. Ignore errors
+		// in that case, since the directories may not exist.
 		if err := addDisks(out, e.URL, d.DataDirs[e.URL], d.WALDirs[e.URL]); err != nil && e.Up() {
 			errs = append(errs, err)
 		}

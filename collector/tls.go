@@ -58,8 +58,8 @@ type Certificate struct {
 func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	var all []Certificate
 	for _, e := range o.Endpoints {
-		// The cached certificate of an unreachable endpoint may be stale. An endpoint that fails with a TLS or
-		// authentication error is still reachable, and its certificate may be the cause.
+		// An unreachable endpoint's cached certificate may be stale. An endpoint that fails with a TLS or
+		// authentication error is still reachable, and its certificate may be the cause of the failure.
 		isReachable := e.Up() || e.Failure == etcd.ReasonTLS || e.Failure == etcd.ReasonAuth
 		if isReachable {
 			all = appendChain(all, "server", e.URL, e.Certificates)
@@ -83,8 +83,8 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 		all = appendFile(all, file, certs)
 	}
 
-	// During a rotation, the old and the new CA have the same labels. Output.Add keeps only the first
-	// sample of a series, so sort by expiry to export the certificate that expires first.
+	// During a rotation, the old and new CAs have the same labels. Output.Add keeps only the first sample of
+	// a series, so sort by expiration date to export the certificate that expires first.
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	for _, c := range all {
 		subject := c.Subject.String()
@@ -96,7 +96,8 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	return errors.Join(errs...)
 }
 
-// appendChain appends the first certificate of a chain with the given role, and the others as issuers.
+// appendChain appends a chain's first certificate with the given role and the remaining certificates as
+// issuers.
 func appendChain(all []Certificate, role, url string, chain []*x509.Certificate) []Certificate {
 	for _, cert := range chain {
 		all = append(all, Certificate{Certificate: cert, Role: role, URL: url})
@@ -105,8 +106,8 @@ func appendChain(all []Certificate, role, url string, chain []*x509.Certificate)
 	return all
 }
 
-// appendFile appends the certificates from a file. It skips certificates that are already in the
-// list, because they would fire a duplicate alert.
+// appendFile appends the certificates from a file. To avoid duplicate alerts, it skips certificates that are
+// already in the list.
 func appendFile(all []Certificate, file config.CertificateFile, certs []*x509.Certificate) []Certificate {
 	location := url.URL{Scheme: "file", Host: file.Host, Path: file.Path}
 	if absolute, err := filepath.Abs(file.Path); err == nil {

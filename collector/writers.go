@@ -29,7 +29,7 @@ var (
 const (
 	writersSampleTime = 10 * time.Second // how long each sample watches the keys
 	writersInterval   = 5 * time.Minute  // time from the start of one sample to the start of the next
-	maxWriters        = 20               // limits the number of series
+	maxWriters        = 20               // maximum number of series
 )
 
 func writersCollector() Spec {
@@ -55,7 +55,7 @@ type writeSampler struct {
 	mu        sync.Mutex
 	sampledAt time.Time // when the last successful sample finished
 	rates     []writes.Rate
-	err       error // error of the latest sample
+	err       error // error from the latest sample
 }
 
 func (w *writeSampler) update(_ *etcd.Observation, out *Output) error {
@@ -90,7 +90,7 @@ func (w *writeSampler) sample(ctx context.Context) time.Duration {
 	return writersInterval - writersSampleTime
 }
 
-// measureRates watches all keys for writersSampleTime.
+// measureRates watches all keys for writersSampleTime and returns the observed write rates.
 func (w *writeSampler) measureRates(ctx context.Context) ([]writes.Rate, error) {
 	watcher, err := writes.Watch(ctx, w.cluster, "", writersSampleTime)
 	if err != nil {

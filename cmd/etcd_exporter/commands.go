@@ -25,7 +25,7 @@ const (
 	reportCommand = "report"
 )
 
-// clusterLookupHelp is appended to the help of the commands that inspect a cluster once.
+// clusterLookupHelp is appended to the help text of the status, top, and report commands.
 const clusterLookupHelp = "\n\nThe cluster is taken from the first of these that is available: --config.file, " +
 	"the --etcd.* flags, the ETCDCTL_* environment variables, or the kubeadm, k3s or RKE2 files on this host. " +
 	"Without a configuration file, the other members are discovered automatically. " +
@@ -38,8 +38,8 @@ const statusHelp = "Show a cluster's members, sizes, alarms, certificates, large
 
 const clusterFlagHelp = "Name of the cluster. Required if --config.file lists more than one."
 
-// The exit statuses of the status command follow the Monitoring Plugins convention, which Nagios and
-// Icinga expect.
+// The status command's exit statuses follow the Monitoring Plugins convention, which Nagios and Icinga
+// expect.
 const (
 	exitHealthy  = 0
 	exitWarning  = 1
@@ -48,8 +48,8 @@ const (
 )
 
 func (f *flags) addCommands() {
-	// By default, the help for a command also lists every global flag. Show only the command's own flags,
-	// and fall back to the global flags if it has none or no command is selected.
+	// By default, a command's help text also lists every global flag. Show only the command's own flags, and
+	// fall back to the global flags if the command has none or if no command is selected.
 	const shownFlags = "(or (and .Context.SelectedCommand .Context.SelectedCommand.Flags) .App.Flags)"
 	f.app.UsageTemplate(strings.ReplaceAll(kingpin.DefaultUsageTemplate, ".Context.Flags", shownFlags))
 
@@ -89,8 +89,8 @@ func addOutputFlag(command *kingpin.CmdClause, output *string) {
 		Default("text").SetValue(cli.Enum("--output", output, "text", "json"))
 }
 
-// target returns the cluster for the status, top and report commands. Unlike serve, these commands have
-// no default endpoint, and they discover members by default.
+// target returns the cluster for the status, top, and report commands. Unlike serve, these commands have no
+// default endpoint, and they discover members by default.
 func (f *flags) target() app.Target {
 	t := app.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
 	if !f.isSet("etcd.endpoints") {
@@ -101,7 +101,8 @@ func (f *flags) target() app.Target {
 	}
 
 	// Record the --etcd.* flags for the etcd_remediator commands that status suggests. The only boolean
-	// flag, --etcd.discover, is on by default there, so it is needed only when it is turned off.
+	// flag, --etcd.discover, is on by default in those commands, so record it only if the user turned it
+	// off.
 	for _, flag := range f.app.Model().Flags {
 		if !strings.HasPrefix(flag.Name, "etcd.") || !f.isSet(flag.Name) {
 			continue
@@ -183,7 +184,7 @@ func printError(stderr io.Writer, err error) {
 	fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 }
 
-// terminalFile returns the file behind w if it is a terminal, and nil otherwise.
+// terminalFile returns w as a file if w is a terminal, and nil otherwise.
 func terminalFile(w io.Writer) *os.File {
 	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		return file

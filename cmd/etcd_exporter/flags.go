@@ -31,13 +31,13 @@ const help = "A read-only Prometheus exporter for etcd clusters. It monitors dat
 	"By default, the exporter monitors http://127.0.0.1:2379. On a kubeadm control plane node, use " +
 	"--etcd.kubeadm-manifest=/etc/kubernetes/manifests/etcd.yaml. To monitor several clusters, use --config.file."
 
-// flags holds the command line of etcd_exporter.
+// flags holds etcd_exporter's command line.
 type flags struct {
 	app         *kingpin.Application
 	stderr      io.Writer
 	setByUser   map[string]*bool // keyed by the name of a global flag
 	command     string           // the selected command
-	printedInfo bool             // --help or --version has been handled
+	printedInfo bool             // whether --help or --version has been handled
 
 	// Global flags.
 	options         app.Options
@@ -51,7 +51,7 @@ type flags struct {
 	checkConfig     bool
 
 	// Flags and arguments of individual commands.
-	cluster      string        // status, top and report
+	cluster      string        // status, top, and report
 	timeout      time.Duration // status and report
 	output       string        // status and verify-snapshot
 	files        []string      // verify-snapshot
@@ -153,7 +153,7 @@ func (f *flags) addWebFlags() {
 	f.flag("web.enable-pprof", "Serve Go runtime profiles at /debug/pprof/. (default: off)").BoolVar(&f.options.Pprof)
 }
 
-// parse parses and validates the command line. Errors are always a single line.
+// parse parses and validates the command line. Its error messages never contain a newline.
 func (f *flags) parse(args []string) (app.Options, error) {
 	o := &f.options
 	if err := f.checkMissingValues(args); err != nil {
@@ -182,8 +182,8 @@ func (f *flags) parse(args []string) (app.Options, error) {
 	return *o, f.validate()
 }
 
-// fillCluster adds the backup stores to c. It also removes the default endpoint if there is a kubeadm
-// manifest, so that only explicit endpoints override the manifest.
+// fillCluster adds the backup stores to c. If a kubeadm manifest is given, fillCluster also removes the
+// default endpoint so that only explicit endpoints override the manifest.
 func (f *flags) fillCluster(c *config.Cluster) {
 	if !f.isSet("etcd.endpoints") && c.KubeadmManifest != "" {
 		c.Endpoints = nil
@@ -198,8 +198,8 @@ func (f *flags) fillCluster(c *config.Cluster) {
 	}
 }
 
-// checkMissingValues returns an error if a flag is missing its value. When there is a default command,
-// kingpin reports the wrong flag in this case, or no error at all if the flag is the last argument.
+// checkMissingValues returns an error if a flag is missing its value. In a program with a default command,
+// kingpin blames the wrong flag for this mistake, or reports no error at all if the flag comes last.
 func (f *flags) checkMissingValues(args []string) error {
 	for i, arg := range args {
 		name, isFlag := strings.CutPrefix(arg, "--")
@@ -250,7 +250,7 @@ func (f *flags) validate() error {
 	return err
 }
 
-// clusterFlagsSet returns the sorted --etcd.* and --backup.* flags that the user set.
+// clusterFlagsSet returns the --etcd.* and --backup.* flags that the user set, sorted by name.
 func (f *flags) clusterFlagsSet() []string {
 	var names []string
 	for name := range f.setByUser {
@@ -273,7 +273,7 @@ func parseExternalURL(text string) (*url.URL, error) {
 		return nil, errInvalid
 	}
 
-	// A service discovery target has no place for these parts.
+	// A service discovery target cannot include credentials, a query, or a fragment.
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
 		return nil, errInvalid
 	}

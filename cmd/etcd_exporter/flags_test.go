@@ -37,7 +37,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestBadCommandLines checks that each mistake causes exit status 1 and a one-line error that names the flag.
+// TestBadCommandLines checks that each mistake causes exit status 1 and a short error that names the flag or
+// value at fault.
 func TestBadCommandLines(t *testing.T) {
 	tests := map[string]string{
 		"--nope":                                 "--nope",
@@ -73,8 +74,9 @@ func TestBadCommandLines(t *testing.T) {
 		}
 
 		text := strings.TrimSpace(stderr.String())
-		if !strings.Contains(text, want) || strings.Count(text, "\n") > 1 {
-			t.Errorf("%s: want %q in one line, got:\n%s", args, want, text)
+		isTooLong := strings.Count(text, "\n") > 1 // YAML errors take two lines
+		if !strings.Contains(text, want) || isTooLong {
+			t.Errorf("%s: want %q in at most two lines, got:\n%s", args, want, text)
 		}
 	}
 }

@@ -56,8 +56,8 @@ func (f *flags) addInstallationCommand() {
 		Default("3m").SetValue(cli.Duration("--wait", &o.Wait))
 }
 
-// httpURL returns a flag value that parses an HTTP or HTTPS URL and passes it to set. The error for an
-// invalid URL does not quote the URL, which may contain a password.
+// httpURL returns a flag value that parses an HTTP or HTTPS URL and passes it to set. The error message
+// omits the URL, which may contain a password.
 func httpURL(flag string, set func(*url.URL)) cli.Value {
 	return func(text string) error {
 		u, err := url.Parse(text)

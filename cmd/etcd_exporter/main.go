@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command etcd_exporter exports metrics of etcd clusters to Prometheus. It is read-only.
+// Command etcd_exporter is a read-only Prometheus exporter for etcd clusters.
 package main
 
 import (
@@ -40,6 +40,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 
+	// --config.check takes precedence over the commands that read the configuration.
 	switch {
 	case flags.command == verifyCommand:
 		return flags.verifySnapshots(ctx, stdout, stderr)

@@ -12,9 +12,9 @@ import (
 	sloggokit "github.com/tjhop/slog-gokit"
 )
 
-// NewLogger returns a logger that writes JSON if format is "json", and logfmt otherwise. It also
-// redirects the standard logger to the debug level, because net/http uses it to report events such
-// as unsolicited responses from a server.
+// NewLogger returns a logger that writes JSON if format is "json" and logfmt otherwise. It also redirects
+// the standard logger's output to the debug level, because net/http logs harmless events there, such as
+// unsolicited responses from a server.
 func NewLogger(w io.Writer, level, format string) *slog.Logger {
 	sink := log.NewLogfmtLogger(log.NewSyncWriter(w))
 	if format == "json" {
@@ -23,7 +23,7 @@ func NewLogger(w io.Writer, level, format string) *slog.Logger {
 
 	var minLevel slog.LevelVar
 	if err := minLevel.UnmarshalText([]byte(level)); err != nil {
-		minLevel.Set(slog.LevelInfo) // unreachable, because the flag only accepts valid levels
+		minLevel.Set(slog.LevelInfo) // unreachable because the flag accepts only valid levels
 	}
 	logger := slog.New(sloggokit.NewGoKitHandler(sink, &minLevel))
 

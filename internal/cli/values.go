@@ -11,14 +11,14 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Value is a function that parses a flag or an argument. It implements kingpin.Value. Unlike
-// kingpin's built-in values, the values in this package name the flag in their errors.
+// Value is a function that parses a flag or an argument. It implements kingpin.Value. Unlike kingpin's
+// built-in values, the values in this package include the flag's name in their error messages.
 type Value func(text string) error
 
 // Set parses the value.
 func (v Value) Set(text string) error { return v(text) }
 
-// String returns an empty string, because a Value does not store what it has parsed.
+// String returns an empty string because a Value does not store what it has parsed.
 func (Value) String() string { return "" }
 
 // Duration returns a Value that parses a duration, such as 30s, and stores it in target.
@@ -34,7 +34,7 @@ func Duration(flag string, target *time.Duration) Value {
 	}
 }
 
-// Enum returns a Value that accepts only the given choices and stores the value in target.
+// Enum returns a Value that accepts only the given choices and stores the selected choice in target.
 func Enum(flag string, target *string, choices ...string) Value {
 	return func(text string) error {
 		if !slices.Contains(choices, text) {

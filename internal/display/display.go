@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package display formats numbers, times and untrusted text for web pages and terminals.
+// Package display formats numbers, times, and untrusted text for web pages and terminals.
 package display
 
 import (
@@ -11,12 +11,13 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// maxMarks is the maximum number of combining marks per letter. More would overlap the adjacent lines.
+// maxMarks is the maximum number of combining marks per letter. A taller stack of marks would overlap the
+// adjacent lines.
 const maxMarks = 3
 
-// Sanitize makes untrusted text safe to display and truncates it to maxLength characters. It replaces
-// each sequence of control characters, including invisible and bidirectional ones, with U+FFFD, so
-// that one name cannot pass for another. It does not escape HTML.
+// Sanitize makes untrusted text safe to display and truncates it to maxLength characters. To keep one name
+// from passing for another, it replaces each run of control characters, including invisible and
+// bidirectional formatting characters, with U+FFFD. Sanitize does not escape HTML.
 func Sanitize(text string, maxLength int) string {
 	var (
 		out      strings.Builder
@@ -30,7 +31,7 @@ func Sanitize(text string, maxLength int) string {
 			return out.String() + "…"
 		}
 
-		if unicode.In(r, unicode.Mn, unicode.Me) {
+		if unicode.In(r, unicode.Mn, unicode.Me) { // nonspacing and enclosing marks
 			marks++
 		} else {
 			marks = 0

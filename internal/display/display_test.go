@@ -11,24 +11,25 @@ import (
 
 func TestSanitize(t *testing.T) {
 	tests := []struct {
+		name string
 		text string
 		want string
 	}{
-		{text: "etcd-1", want: "etcd-1"},
-		{text: " spaced ", want: "spaced"},
-		{text: "\u202egnp.exe", want: "\uFFFDgnp.exe"},
-		{text: "a\x00\x1b\u200bb", want: "a\uFFFDb"},
-		{text: "a\r\nb", want: "a\uFFFDb"},
-		{text: "Z" + strings.Repeat("\u0301", 9), want: "Z\u0301\u0301\u0301"},
-		{text: "\xff\xfe", want: "\uFFFD"},
-		{text: "12345678901", want: "1234567890…"},
-		{text: "日本語日本語日本語日本語", want: "日本語日本語日本語日…"},
-		{text: "<b>", want: "<b>"},
+		{name: "plain text", text: "etcd-1", want: "etcd-1"},
+		{name: "surrounding spaces", text: " spaced ", want: "spaced"},
+		{name: "right-to-left override", text: "\u202egnp.exe", want: "\uFFFDgnp.exe"},
+		{name: "run of control characters", text: "a\x00\x1b\u200bb", want: "a\uFFFDb"},
+		{name: "line break", text: "a\r\nb", want: "a\uFFFDb"},
+		{name: "stacked combining marks", text: "Z" + strings.Repeat("\u0301", 9), want: "Z\u0301\u0301\u0301"},
+		{name: "invalid UTF-8", text: "\xff\xfe", want: "\uFFFD"},
+		{name: "too long", text: "12345678901", want: "1234567890…"},
+		{name: "too long with multibyte characters", text: "日本語日本語日本語日本語", want: "日本語日本語日本語日…"},
+		{name: "HTML is not escaped", text: "<b>", want: "<b>"},
 	}
 
 	for _, tc := range tests {
 		if got := Sanitize(tc.text, 10); got != tc.want {
-			t.Errorf("Sanitize(%q) = %q, want %q", tc.text, got, tc.want)
+			t.Errorf("%s: Sanitize(%q) = %q, want %q", tc.name, tc.text, got, tc.want)
 		}
 	}
 }
@@ -37,10 +38,12 @@ func FuzzSanitize(f *testing.F) {
 	f.Add("etcd\u202e-1\x00")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		got := Sanitize(text, 20)
+		const maxLength = 20
+		got := Sanitize(text, maxLength)
 
 		hasInvisible := strings.ContainsFunc(got, func(r rune) bool { return !unicode.IsGraphic(r) })
-		if hasInvisible || utf8.RuneCountInString(got) > 21 {
+		isTooLong := utf8.RuneCountInString(got) > maxLength+1 // allow for the ellipsis
+		if hasInvisible || isTooLong {
 			t.Errorf("Sanitize(%q) = %q", text, got)
 		}
 	})

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package limit restricts how many clusters do the same kind of work concurrently. It is a semaphore
-// whose slots expire, so work that hangs cannot block the other clusters.
+// Package limit restricts how many clusters do the same kind of work concurrently. It provides a semaphore
+// whose slots expire so that one cluster's hung work cannot block the other clusters.
 package limit
 
 import (
@@ -34,7 +34,8 @@ func (l *Limit) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 	return &Turn{release: release, expiry: time.AfterFunc(d, release)}, nil
 }
 
-// Turn is a slot in a Limit. When it expires, the work continues, but the slot is given to the next caller.
+// Turn holds a slot in a Limit. When a turn expires, its work continues, but the slot goes to the next
+// caller.
 type Turn struct {
 	release func()
 	expiry  *time.Timer

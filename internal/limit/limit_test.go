@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestTurns verifies that a hanging turn expires, and that an extended turn keeps its slot.
+// TestTurns verifies that a hung turn expires and that an extended turn keeps its slot.
 func TestTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limit := New(1)
@@ -36,6 +36,6 @@ func TestTurns(t *testing.T) {
 			}
 			working.End()
 		}()
-		waitUntil(17 * time.Second).End()
+		waitUntil(17 * time.Second).End() // working starts at 5s and lasts for 3 * 4s
 	})
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package metric defines metrics. The binaries create their series from these definitions, and
-// docs/metrics.md is generated from them.
+// Package metric provides a type for defining metrics. The same definitions are used to create series at run
+// time and to generate docs/metrics.md.
 package metric
 
 import "github.com/prometheus/client_golang/prometheus"
@@ -38,12 +38,12 @@ func Define(metricType Type, name, help string, labels ...string) *Definition {
 	}
 }
 
-// Desc returns the descriptor of the metric.
+// Desc returns the metric's descriptor.
 func (d *Definition) Desc() *prometheus.Desc { return d.desc }
 
-// Sample returns a constant sample of a gauge or counter. The label values must be in the order of
-// d.Labels. Like prometheus.MustNewConstMetric, it panics if the number of label values is wrong or
-// if a label value is not valid UTF-8.
+// Sample returns a constant sample of a gauge or counter. The label values must be in the same order as
+// d.Labels. Like prometheus.MustNewConstMetric, Sample panics if the number of label values is wrong or if a
+// label value is not valid UTF-8.
 func (d *Definition) Sample(value float64, labelValues ...string) prometheus.Metric {
 	valueType := prometheus.GaugeValue
 	if d.Type == Counter {
@@ -57,23 +57,23 @@ func (d *Definition) NewGauge() prometheus.Gauge {
 	return prometheus.NewGauge(prometheus.GaugeOpts{Name: d.Name, Help: d.Help})
 }
 
-// NewGaugeVec returns an empty gauge vector with the labels of d.
+// NewGaugeVec returns an empty gauge vector with d's labels.
 func (d *Definition) NewGaugeVec() *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: d.Name, Help: d.Help}, d.Labels)
 }
 
-// NewCounterVec returns an empty counter vector with the labels of d.
+// NewCounterVec returns an empty counter vector with d's labels.
 func (d *Definition) NewCounterVec() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: d.Name, Help: d.Help}, d.Labels)
 }
 
-// NewHistogramVec returns an empty histogram vector with the labels of d and the given upper bounds.
+// NewHistogramVec returns an empty histogram vector with d's labels and the given bucket upper bounds.
 func (d *Definition) NewHistogramVec(buckets []float64) *prometheus.HistogramVec {
 	opts := prometheus.HistogramOpts{Name: d.Name, Help: d.Help, Buckets: buckets}
 	return prometheus.NewHistogramVec(opts, d.Labels)
 }
 
-// Bool returns the sample value of a boolean: 1 for true and 0 for false.
+// Bool converts a boolean to a sample value: 1 for true and 0 for false.
 func Bool(value bool) float64 {
 	if value {
 		return 1

@@ -9,17 +9,18 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// maxTracked is the number of keys that are tracked to distinguish old revisions from current ones. That
-// many keys take about 80 MB of memory.
+// maxTracked is the maximum number of keys that Records remembers in order to tell old revisions from
+// current revisions. Tracking that many keys takes about 80 MB of memory.
 const maxTracked = 4 << 20
 
-// ErrTooManyKeys means that a snapshot taken during a compaction has too many keys to count them.
+// ErrTooManyKeys means that a snapshot taken during a compaction has too many keys to count.
 var ErrTooManyKeys = fmt.Errorf("cannot count more than %d keys in a snapshot that was taken during a compaction", maxTracked)
 
-// Records adds up the MVCC records in which etcd stores its keys. They must be added newest first.
+// Records computes key counts and sizes from etcd's MVCC records. Call Add for each record, from newest to
+// oldest.
 //
-// A key's newest record determines whether it exists. Keys that have not been written since the last
-// compaction have only one record. While a compaction is running, any key may have older records.
+// A key's newest record determines whether the key exists. A key that has not been written since the last
+// compaction has only one record. While a compaction is running, however, any key may have older records.
 type Records struct {
 	Revision int64 // revision of the newest record
 	Usage    *Usage
@@ -32,7 +33,7 @@ type Records struct {
 }
 
 // NewRecords returns an empty Records. compacted is the revision of the last finished compaction, and
-// compacting is true if another one was in progress.
+// compacting is true if another compaction was in progress.
 func NewRecords(compacted int64, compacting bool) *Records {
 	if compacting {
 		compacted = 0
@@ -48,8 +49,8 @@ func NewRecords(compacted int64, compacting bool) *Records {
 	}
 }
 
-// Add adds a record of size bytes. A tombstone is the record of a deletion. The only possible error is
-// ErrTooManyKeys.
+// Add counts a record that takes up size bytes. tombstone is true if the record marks a deletion. The only
+// possible error is ErrTooManyKeys.
 func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone bool) error {
 	r.Revision = max(r.Revision, revision)
 	if len(kv.GetKey()) == 0 { // etcdutl snapshot restore --bump-revision writes an empty key
@@ -65,9 +66,9 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 	case replaced:
 		// A newer record has already determined whether the key exists.
 	case afterCompaction && len(r.written) == r.maxWritten:
-		// There are too many keys to track. The count is still correct, because each put with version 1
-		// created a key and each tombstone deleted one. However, a running compaction may already have
-		// removed some of those records.
+		// There are too many keys to track, so count creations and deletions instead: each put with version
+		// 1 created a key, and each tombstone deleted a key. This does not work during a compaction, which
+		// may already have removed some of those records.
 		if r.compacting {
 			return ErrTooManyKeys
 		}

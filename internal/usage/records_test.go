@@ -9,7 +9,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// Keys can be counted without tracking all of them, except during a compaction.
+// TestTooManyKeys verifies that keys are counted correctly even if not all of them can be tracked, and that
+// Add returns ErrTooManyKeys instead if a compaction is running.
 func TestTooManyKeys(t *testing.T) {
 	records := []struct { // newest first
 		key       string
@@ -30,15 +31,17 @@ func TestTooManyKeys(t *testing.T) {
 		{key: "a", version: 1},
 	}
 
+	const compactRevision = 3 // the last three records have revisions 3, 2, and 1
 	for tracked := range 5 {
 		for _, compacting := range []bool{false, true} {
-			r := NewRecords(3, compacting)
+			r := NewRecords(compactRevision, compacting)
 			r.maxWritten = tracked
 
 			var err error
 			for i, record := range records {
 				kv := &mvccpb.KeyValue{Key: []byte(record.key), Version: record.version}
-				err = errors.Join(err, r.Add(int64(len(records)-i), kv, 1, record.tombstone))
+				revision := int64(len(records) - i)
+				err = errors.Join(err, r.Add(revision, kv, 1, record.tombstone))
 			}
 
 			wantTooManyKeys := compacting && tracked < 4 // the records have four distinct keys
@@ -48,7 +51,7 @@ func TestTooManyKeys(t *testing.T) {
 				}
 				continue
 			}
-			if keys := r.Usage.Total().Keys; err != nil || keys != 3 { // b, c and d
+			if keys := r.Usage.Total().Keys; err != nil || keys != 3 { // b, c, and d
 				t.Errorf("%d tracked: got %d keys (%v), want 3", tracked, keys, err)
 			}
 		}

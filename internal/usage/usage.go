@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package usage breaks down the space that keys and their old revisions take up in a database, by
-// Kubernetes resource and namespace. Keys of other applications are grouped by directory. It retains key
-// names but never values.
+// Package usage breaks down the database space used by keys and their old revisions, by Kubernetes resource
+// and namespace. Other applications' keys are grouped by directory. The package retains key names but never
+// values.
 package usage
 
 import (
@@ -25,7 +25,8 @@ const (
 	// resourceDepth is the number of slashes in a resource's prefix, such as /registry/secrets/.
 	resourceDepth = 3
 
-	// mergedSegment is the last segment of a directory into which several small directories were merged.
+	// mergedSegment is the last path segment of a directory that stands for several merged small
+	// directories.
 	mergedSegment = "*"
 )
 
@@ -42,7 +43,7 @@ type Row struct {
 	Sum
 }
 
-// Table groups the keys by one property, with the largest row first.
+// Table groups keys by one property and lists the largest row first.
 type Table struct {
 	By   string `json:"by"`
 	Rows []Row  `json:"rows"`
@@ -51,7 +52,7 @@ type Table struct {
 // sums maps names to their Sum.
 type sums map[string]*Sum
 
-// add adds sum to the named entry if sign is 1, and subtracts it if sign is -1.
+// add adds sum to the named entry if sign is 1 and subtracts sum from the entry if sign is -1.
 func (s sums) add(name string, sum Sum, sign int64) {
 	if s[name] == nil {
 		s[name] = &Sum{}
@@ -61,7 +62,7 @@ func (s sums) add(name string, sum Sum, sign int64) {
 	s[name].OldBytes += sign * sum.OldBytes
 }
 
-// sorted returns the nonzero sums in descending order of their absolute size.
+// sorted returns the nonzero sums in descending order of absolute size.
 func (s sums) sorted() []Row {
 	rows := make([]Row, 0, len(s))
 	for name, sum := range s {
@@ -78,10 +79,10 @@ func (s sums) sorted() []Row {
 
 func abs(n int64) int64 { return max(n, -n) }
 
-// Usage adds up keys by directory, which is the key up to its last slash, such as /registry/pods/shop/. If
-// there are too many directories, the smallest ones are merged with their siblings.
+// Usage totals key counts and sizes by directory. A key's directory is the part up to its last slash, such
+// as /registry/pods/shop/. If there are too many directories, the smallest are merged with their siblings.
 type Usage struct {
-	Secrets map[string]int64 // number of Kubernetes Secrets by how they are encrypted at rest
+	Secrets map[string]int64 // number of Kubernetes Secrets, by encryption method
 
 	directories sums
 	objects     []Row // the largest objects, in descending order
@@ -90,8 +91,9 @@ type Usage struct {
 // New returns an empty Usage.
 func New() *Usage { return &Usage{directories: sums{}, Secrets: map[string]int64{}} }
 
-// Add records one revision of a key. size is in bytes and includes the metadata. keys is the resulting
-// change in the number of keys. current is true only for the newest revision of a key that still exists.
+// Add records one revision of a key. size is the revision's size in bytes, including metadata. keys is the
+// resulting change in the number of keys. current is true only for the newest revision of a key that still
+// exists.
 func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 	key = key[:min(len(key), maxNameLength)]
 	directory := directoryOf(string(key), maxDepth)
@@ -102,7 +104,7 @@ func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 
 	u.directories.add(directory, sum, 1)
 	if len(u.directories) > maxDirectories {
-		u.Shrink(maxDirectories / 10)
+		u.Shrink(maxDirectories / 10) // shrink well below the limit so that merging is rare
 	}
 
 	if current {
@@ -115,7 +117,7 @@ func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 	}
 }
 
-// addObject keeps an object if it is among the largest.
+// addObject records an object if it is among the maxObjects largest so far.
 func (u *Usage) addObject(key []byte, size int64) {
 	if len(u.objects) >= maxObjects && size <= u.objects[maxObjects-1].Bytes {
 		return
@@ -130,7 +132,7 @@ func (u *Usage) addObject(key []byte, size int64) {
 	u.objects = slices.Insert(u.objects, i, Row{Name: string(key), Sum: Sum{Keys: 1, Bytes: size}})
 }
 
-// addSecret counts a Secret by how it is encrypted.
+// addSecret counts a Secret under its encryption method.
 func (u *Usage) addSecret(value []byte) {
 	encryption := kubernetes.SecretEncryption(value)
 	if encryption == "" {
@@ -144,7 +146,8 @@ func (u *Usage) addSecret(value []byte) {
 	}
 }
 
-// Shrink merges small directories until at most n remain. Up to n/2 of the largest are left as they are.
+// Shrink merges small directories until at most n directories remain. Up to n/2 of the largest directories
+// are left unchanged.
 func (u *Usage) Shrink(n int) {
 	for depth := maxDepth - 1; len(u.directories) > n; depth-- {
 		var sizes []int64
@@ -155,7 +158,7 @@ func (u *Usage) Shrink(n int) {
 
 		// Merge the small directories that are deeper than depth into their ancestor at that depth.
 		merged := sums{}
-		threshold := sizes[len(sizes)-n/2]
+		threshold := sizes[len(sizes)-n/2] // the smallest of the n/2 largest sizes
 		for name, sum := range u.directories {
 			ancestor := directoryOf(name, depth)
 			isSmall := sum.Bytes <= threshold
@@ -168,7 +171,8 @@ func (u *Usage) Shrink(n int) {
 	}
 }
 
-// directoryOf returns name up to and including its depth-th slash, or its last slash if it has fewer.
+// directoryOf returns the prefix of name that ends with slash number depth, or with the last slash if name
+// has fewer slashes.
 func directoryOf(name string, depth int) string {
 	end := 0
 	for range depth {
@@ -193,7 +197,7 @@ func (u *Usage) Since(old *Usage) *Usage {
 	return difference
 }
 
-// Total returns the sum of all keys.
+// Total returns the combined count and size of all keys.
 func (u *Usage) Total() Sum {
 	var total Sum
 	for _, sum := range u.directories {
@@ -204,8 +208,8 @@ func (u *Usage) Total() Sum {
 	return total
 }
 
-// Tables returns four tables: by resource, by namespace, by both, and by object. The first three have at
-// most maxRows rows, and the last lists the 20 largest objects.
+// Tables returns four tables: by resource, by namespace, by resource and namespace, and by object. The first
+// three have at most maxRows rows, and the last lists the 20 largest objects.
 func (u *Usage) Tables(maxRows int) []Table {
 	resources := sums{}
 	namespaces := sums{}
@@ -235,11 +239,11 @@ func (u *Usage) Tables(maxRows int) []Table {
 	return append(tables, Table{By: "object", Rows: u.objects})
 }
 
-// Groups returns the largest groups below prefix, at most maxGroups of them. As in package keyspace, a group
-// is the next path segment. leaf is the size in bytes of the keys directly below the prefix, and other is
-// the size of all remaining groups.
+// Groups returns up to maxGroups of the largest groups under prefix. As in package keyspace, a group is the
+// path segment that follows the prefix. leaf is the size in bytes of the keys directly under the prefix, and
+// other is the size of all remaining groups.
 func (u *Usage) Groups(prefix string, maxGroups int) (groups []Row, leaf, other int64) {
-	below := sums{}
+	byGroup := sums{}
 	for directory, sum := range u.directories {
 		rest, ok := strings.CutPrefix(directory, prefix)
 		if !ok {
@@ -253,11 +257,11 @@ func (u *Usage) Groups(prefix string, maxGroups int) (groups []Row, leaf, other 
 		case group == mergedSegment:
 			other += sum.Bytes
 		default:
-			below.add(group, *sum, 1)
+			byGroup.add(group, *sum, 1)
 		}
 	}
 
-	groups = below.sorted()
+	groups = byGroup.sorted()
 	n := min(maxGroups, len(groups))
 	for _, g := range groups[n:] {
 		other += g.Bytes
@@ -265,7 +269,7 @@ func (u *Usage) Groups(prefix string, maxGroups int) (groups []Row, leaf, other 
 	return groups[:n], leaf, other
 }
 
-// DescribeChange summarizes a result of Since, for example "+1.2 GiB, 97% of it ephemeralreports in ci".
+// DescribeChange summarizes a Usage returned by Since, as in "+1.2 GiB, 97% of it ephemeralreports in ci".
 func (u *Usage) DescribeChange() string {
 	total := u.Total().Bytes
 
@@ -282,13 +286,13 @@ func (u *Usage) DescribeChange() string {
 		return FormatSizeChange(total)
 	}
 
-	var sum int64
+	var sameDirectionBytes int64
 	for _, r := range pairs {
-		sum += r.Bytes
+		sameDirectionBytes += r.Bytes
 	}
 
 	largest := pairs[0]
-	percent := 100 * largest.Bytes / sum
+	percent := 100 * largest.Bytes / sameDirectionBytes
 	return fmt.Sprintf("%s, %d%% of it %s", FormatSizeChange(total), percent, largest.Name)
 }
 

@@ -12,7 +12,8 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-// cluster returns the usage of three pods in the shop namespace and n reports in the ci namespace.
+// cluster returns the usage of three pods in the shop namespace, n reports in the ci namespace, and one key
+// directly under /registry/. Each pod also has an old revision.
 func cluster(n int) *usage.Usage {
 	u := usage.New()
 	for i := range 3 {
@@ -28,7 +29,7 @@ func cluster(n int) *usage.Usage {
 
 func TestTables(t *testing.T) {
 	u := cluster(40)
-	want := map[string]string{
+	want := map[string]string{ // each table's first row: name, keys, bytes, and old bytes
 		"resource":               "pods 3 4503 1500",
 		"namespace":              "shop 3 4503 1500",
 		"resource and namespace": "pods in shop 3 4503 1500",
@@ -59,6 +60,8 @@ func TestTables(t *testing.T) {
 func TestChange(t *testing.T) {
 	small := cluster(10)
 	large := cluster(20_000)
+
+	// The Secret changes in the opposite direction, so it affects the total but not the percentage.
 	small.Add([]byte("/registry/secrets/shop/a"), nil, 600_000, 1, true)
 
 	for want, change := range map[string]*usage.Usage{
@@ -88,7 +91,7 @@ func TestSecrets(t *testing.T) {
 		"k8s\x00plain",
 		`{"kind":"Secret"}`,
 
-		// These are not counted.
+		// These values are not in a recognized format, so they are not counted.
 		"text",
 		"",
 		"k8s:enc:",
@@ -97,6 +100,7 @@ func TestSecrets(t *testing.T) {
 		u.Add(fmt.Appendf(nil, "/registry/secrets/shop/%d", i), []byte(value), 100, 1, true)
 	}
 
+	// Neither an old revision nor a pod in a namespace named secrets is counted.
 	u.Add([]byte("/registry/secrets/shop/0"), []byte("k8s\x00old revision"), 100, 0, false)
 	u.Add([]byte("/registry/pods/secrets/0"), []byte("k8s\x00"), 100, 1, true)
 
@@ -106,7 +110,8 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-// TestMemory adds far more directories than Usage keeps. The totals must still be exact.
+// TestMemory adds more directories than Usage keeps. Memory use must stay bounded, and the totals must be
+// exact.
 func TestMemory(t *testing.T) {
 	const n = 150_000
 	tests := map[string]struct {
@@ -147,7 +152,8 @@ func TestMemory(t *testing.T) {
 					t.Errorf("got resources %+v, want only pods, with %d keys", resources, n+1)
 				}
 				groups, _, other := u.Groups("/registry/pods/", 1000)
-				if other < 90*n || len(groups) == 0 || groups[0].Name != "large" {
+				mostlyMerged := other >= 90*n // at least 90% of the small pods, which take 100 bytes each
+				if !mostlyMerged || len(groups) == 0 || groups[0].Name != "large" {
 					t.Errorf("got %d groups and %d other bytes, want the large namespace first and the rest merged",
 						len(groups), other)
 				}

@@ -20,7 +20,8 @@ type Summary struct {
 type Table struct {
 	By   string `json:"by"` // the property, such as "writer" or "namespace"
 	Rows []Row  `json:"rows"`
-	// Partial is true if rare names were dropped to limit memory use, so counts may be too low.
+	// Partial is true if rarely written names were dropped to limit memory use, in which case the counts may
+	// be too low.
 	Partial bool `json:"partial"`
 }
 
@@ -28,8 +29,8 @@ type Table struct {
 type Row struct {
 	Name string `json:"name"`
 	Count
-	// Touches lists the resources and namespaces that a writer wrote to most often. It is only set in
-	// the writer table.
+	// Touches lists the resources and namespaces that a writer wrote to most often. It is set only in the
+	// writer table.
 	Touches []string `json:"touches,omitempty"`
 }
 
@@ -38,8 +39,8 @@ type Count struct {
 	Writes  int `json:"writes"` // puts and deletes
 	Created int `json:"created"`
 	Deleted int `json:"deleted"`
-	// Unchanged counts updates that changed nothing but timestamps and managed fields. It is an
-	// estimate, because timestamps are recognized by their format.
+	// Unchanged counts updates that changed nothing but timestamps and managed fields. The count is an
+	// estimate because timestamps are recognized by their format.
 	Unchanged int `json:"unchanged"`
 	Bytes     int `json:"bytes"` // size of the keys and values that were put
 }

@@ -19,7 +19,7 @@ const (
 	maxNames      = 10_000 // per table
 	maxNameLength = 256    // in bytes
 	maxTouches    = 5      // per writer
-	maxNotes      = 10
+	maxNotes      = 10     // per summary
 )
 
 // The indexes of the tables in a Summary.
@@ -49,11 +49,11 @@ type tally struct {
 	notes         []string
 }
 
-// touch is a combination of a writer and what it writes to.
+// touch pairs a writer with something that it wrote to.
 type touch struct {
 	writer   string
 	resource string
-	target   string // resource, subresource and namespace, such as "pods/status in default"
+	target   string // resource, subresource, and namespace, such as "pods/status in default"
 }
 
 // newTally returns a tally that counts the changes after the given revision.
@@ -81,7 +81,7 @@ func (t *tally) stop() {
 	t.stopped = time.Now()
 }
 
-// resume records the endpoint that is about to be watched, and returns the revision to start from.
+// resume records the endpoint that is about to be watched and returns the revision to start from.
 func (t *tally) resume(endpoint string) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -97,7 +97,8 @@ func (t *tally) hasCounted(revision int64) bool {
 	return revision < t.nextRevision
 }
 
-// skipTo continues counting after the given revision, because earlier revisions have been compacted.
+// skipTo resumes counting after the given revision and adds a note that the skipped revisions were
+// compacted.
 func (t *tally) skipTo(revision int64) {
 	t.mu.Lock()
 	firstSkipped := t.nextRevision
@@ -169,7 +170,7 @@ func (t *tally) addChange(kv etcd.KeyValue) {
 	}
 }
 
-// countOf returns the Count of a single change.
+// countOf returns the Count for a single change.
 func countOf(kv etcd.KeyValue, write kubernetes.Write) Count {
 	count := Count{Writes: 1}
 	if kv.Deleted {
@@ -223,7 +224,7 @@ func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) 
 	}
 }
 
-// topTargets returns what a writer wrote to most often. The caller must hold t.mu.
+// topTargets returns the targets that a writer wrote to most often. The caller must hold t.mu.
 func (t *tally) topTargets(writer string) []string {
 	writes := map[string]int{}
 	for entry, n := range t.touches {
@@ -309,8 +310,8 @@ func newTableCounter(by string, compare func(a, b Row) int) *tableCounter {
 	return &tableCounter{by: by, compare: compare, counts: map[string]*Count{}}
 }
 
-// add counts a change. When the table is full, it drops the half with the lowest counts, so that a
-// frequently written key is not lost among many new keys.
+// add counts a change. When the table is full, add drops the half of the rows with the lowest counts so that
+// a frequently written key is not lost among many new keys.
 func (t *tableCounter) add(name string, count Count) {
 	name = cmp.Or(truncate(name), "(none)")
 
@@ -345,8 +346,8 @@ func mostBytesFirst(a, b Row) int {
 	return cmp.Or(b.Bytes-a.Bytes, mostWritesFirst(a, b))
 }
 
-// truncate returns a copy of at most maxNameLength bytes of name, so that a table does not keep a large
-// key or value in memory. A truncated name ends with "..." because it may represent several names.
+// truncate copies at most maxNameLength bytes of name. Copying keeps a table from holding a large key or
+// value in memory. A truncated name, which may stand for several names, ends with "...".
 func truncate(name string) string {
 	if len(name) > maxNameLength {
 		return name[:maxNameLength] + "..."

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package writes measures who is writing to an etcd cluster. It watches all changes for a limited time
-// and counts them by writer, Kubernetes resource, namespace and key. Kubernetes events are also counted
-// by reason and by involved object.
+// Package writes measures who is writing to an etcd cluster. It watches all changes for a limited time and
+// counts them by writer, Kubernetes resource, namespace, and key. Kubernetes events are also counted by
+// reason and by involved object.
 //
 // etcd does not record who wrote a key. The writer is inferred by comparing an object with its previous
-// version, and may be unknown; see kubernetes.Attribute.
+// version and may be unknown; see kubernetes.Attribute.
 //
-// A Watcher opens one watch on one member, preferably a follower. That member sends every change with
-// both the new and the previous value, so the watch stops after receiving 1 GiB.
+// A Watcher opens one watch on one member, preferably a follower. That member sends both the new and the
+// previous value with every change. To limit this traffic, the watch stops after receiving 1 GiB.
 package writes
 
 import (
@@ -36,7 +36,8 @@ const (
 	maxRetryDelay = 2 * time.Second
 )
 
-// Penalties for choosing the member to watch. Each one outweighs all the smaller ones combined.
+// pickMember chooses the member with the lowest total penalty. Each penalty outweighs all the smaller
+// penalties combined.
 const (
 	leaderPenalty  = 1
 	lagPenalty     = 2
@@ -45,7 +46,7 @@ const (
 
 var errMaxBytes = errors.New("received the maximum number of bytes")
 
-// Watcher counts the writes that one member reports, and switches to another member if the watch fails.
+// Watcher counts the writes that one member reports and switches to another member if the watch fails.
 type Watcher struct {
 	listMembers func(context.Context) []member
 	prefix      string
@@ -68,15 +69,15 @@ type client interface {
 	Watch(ctx context.Context, s etcd.Span, revision int64, f func(etcd.WatchBatch) error) error
 }
 
-// Watch starts counting the writes under a prefix, or to all keys if the prefix is empty. Counting
-// continues in the background until the duration has passed or ctx is canceled. Watch returns an error
-// if no member can be watched.
+// Watch starts counting writes to the keys under prefix, or to all keys if prefix is empty. Counting
+// continues in the background until duration has elapsed or ctx is canceled. Watch returns an error if no
+// member can be watched.
 func Watch(ctx context.Context, cluster *etcd.Cluster, prefix string, duration time.Duration) (*Watcher, error) {
 	listMembers := func(ctx context.Context) []member { return observeMembers(ctx, cluster) }
 	return start(ctx, listMembers, prefix, duration)
 }
 
-// observeMembers returns all endpoints of the cluster with their current status.
+// observeMembers returns all of the cluster's endpoints with their current status.
 func observeMembers(ctx context.Context, cluster *etcd.Cluster) []member {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
@@ -105,7 +106,7 @@ func start(
 		return nil, err
 	}
 
-	// pickMember may have waited for a member that hangs. Refresh the revision, so that writes made in the
+	// pickMember may have waited for an unresponsive member. Refresh the revision so that writes made in the
 	// meantime are not counted.
 	if status, err := first.currentStatus(ctx); err == nil {
 		first.Status = status
@@ -131,8 +132,8 @@ func start(
 // Done returns a channel that is closed when the watch has stopped.
 func (w *Watcher) Done() <-chan struct{} { return w.done }
 
-// Wait waits until the watch has stopped. It returns an error if etcd denied the watch, or if no member
-// was being watched at the end. The writes that were counted until then remain available.
+// Wait blocks until the watch has stopped. It returns an error if etcd denied the watch or if no member was
+// being watched when the watch ended. Any writes counted before the error remain available.
 func (w *Watcher) Wait() error {
 	<-w.done
 	return w.err
@@ -203,7 +204,8 @@ func checkWatchable(status etcd.Status, statusErr error) error {
 	return nil
 }
 
-// withPermissionHint adds the required permission to an authentication or authorization error.
+// withPermissionHint extends an authentication or authorization error with the permission that the user
+// needs.
 func (w *Watcher) withPermissionHint(err error) error {
 	if etcd.Classify(err) != etcd.ReasonAuth {
 		return err
@@ -217,7 +219,8 @@ func (w *Watcher) withPermissionHint(err error) error {
 		err, w.prefix, grant, w.prefix)
 }
 
-// watchWithFailover watches until ctx is canceled or maxReceivedBytes have been received, starting with m.
+// watchWithFailover watches m, and other members if that watch fails, until ctx is canceled or
+// maxReceivedBytes have been received.
 func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 	var err error // why no member is being watched
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
@@ -233,7 +236,7 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 				return nil
 			case etcd.Classify(err) == etcd.ReasonAuth:
 				return w.withPermissionHint(err)
-			case !errors.Is(err, etcd.ErrCompacted): // a compaction is not a failure of the member
+			case !errors.Is(err, etcd.ErrCompacted): // a compaction is not the member's fault
 				w.failures[m.URL]++
 			}
 
@@ -252,8 +255,8 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 		wasCompacted := errors.Is(err, etcd.ErrCompacted)
 		next, pickErr := w.pickMember(ctx)
 		if pickErr != nil {
-			// Keep the previous error if pickMember was merely canceled. Also keep ErrCompacted, so that
-			// the compacted revisions are still skipped once a member is available.
+			// Keep the previous error if pickMember was merely canceled. Also keep ErrCompacted so that the
+			// compacted revisions are still skipped once a member is available.
 			if ctx.Err() == nil && !wasCompacted {
 				err = pickErr
 			}
@@ -268,7 +271,8 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 	}
 }
 
-// watchMember watches one member until the watch fails or ctx is canceled, and returns the reason.
+// watchMember watches one member until the watch fails or ctx is canceled. It returns an error that explains
+// why the watch ended.
 func (w *Watcher) watchMember(ctx context.Context, m member) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -288,8 +292,8 @@ func (w *Watcher) watchMember(ctx context.Context, m member) error {
 	return err
 }
 
-// monitorMember checks the watched member periodically, and adds a note if the watch is falling behind.
-// It returns an error once the member can no longer be watched, or nil when ctx is canceled.
+// monitorMember checks the watched member periodically and adds a note if the watch is falling behind. It
+// returns an error once the member can no longer be watched, or nil when ctx is canceled.
 func (w *Watcher) monitorMember(ctx context.Context, m member) error {
 	var previousRevision int64 // the member's revision one interval ago
 	for timeutil.Sleep(ctx, statusInterval) == nil {
@@ -298,7 +302,8 @@ func (w *Watcher) monitorMember(ctx context.Context, m member) error {
 			return err
 		}
 
-		// Skip this check with a prefix, because revisions that changed only other keys are never delivered.
+		// A watch on a prefix never receives revisions that changed only other keys, so it would wrongly
+		// appear to be behind.
 		if w.prefix == "" && !w.tally.hasCounted(previousRevision) {
 			w.tally.notef("the watch is more than %s behind, so the rates are too low", statusInterval)
 		}

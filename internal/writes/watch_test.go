@@ -49,7 +49,7 @@ func (m *fakeMember) Watch(ctx context.Context, _ etcd.Span, from int64, send se
 	return ctx.Err()
 }
 
-// changeLater modifies the member after one second, when it is already being watched.
+// changeLater calls change after one second, by which time the member is being watched.
 func (m *fakeMember) changeLater(change func()) {
 	time.AfterFunc(time.Second, func() {
 		m.mu.Lock()
@@ -58,7 +58,7 @@ func (m *fakeMember) changeLater(change func()) {
 	})
 }
 
-// fakeCluster has a leader and two followers at revision 100. A Watcher picks follower first.
+// fakeCluster has a leader and two followers at revision 100. A Watcher tries follower before other.
 type fakeCluster struct {
 	leader   *fakeMember
 	follower *fakeMember
@@ -113,6 +113,8 @@ func hasNote(s Summary, text string) bool {
 	return slices.ContainsFunc(s.Notes, func(note string) bool { return strings.Contains(note, text) })
 }
 
+// TestFailover verifies that a failed watch resumes at the same revision on the other follower, not the
+// leader.
 func TestFailover(t *testing.T) {
 	tests := map[string]struct {
 		fail     func(*fakeMember)
@@ -164,12 +166,13 @@ func TestFailover(t *testing.T) {
 	}
 }
 
+// TestCompactedWhileDisconnected verifies that the watch skips compacted revisions and says so in a note.
 func TestCompactedWhileDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster()
 		c.follower.onWatch = func(from int64, send sendFunc) error {
 			_ = send(put(from, "/a/b"))
-			if from == 101 {
+			if from == 101 { // only the first watch fails
 				c.follower.status.Revision = 900
 				return fmt.Errorf("Watch: %w", etcd.ErrCompacted)
 			}
@@ -190,6 +193,8 @@ func TestCompactedWhileDisconnected(t *testing.T) {
 	})
 }
 
+// TestAllMembersLost verifies that Wait returns an error if every member fails, and that earlier counts are
+// kept.
 func TestAllMembersLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster()
@@ -211,6 +216,7 @@ func TestAllMembersLost(t *testing.T) {
 	})
 }
 
+// TestMaxBytes sends 100 MiB per second, so the watch must reach the 1 GiB limit with the eleventh batch.
 func TestMaxBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster()
@@ -273,8 +279,8 @@ func TestManyKeys(t *testing.T) {
 	})
 }
 
-// TestBehind verifies that a note is added if changes arrive late, unless the missing revisions may
-// belong to keys outside the prefix.
+// TestBehind verifies that a note is added if changes arrive late, unless the watch has a prefix. In that
+// case, the missing revisions may belong to other keys.
 func TestBehind(t *testing.T) {
 	for prefix, wantNote := range map[string]bool{"": true, "/registry/": false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -289,18 +295,19 @@ func TestBehind(t *testing.T) {
 	}
 }
 
-// TestRates writes once per second. Neither a slow start nor an early stop may distort the measured rate.
+// TestRates verifies that a rate of one write per second is measured exactly, despite a slow start and an
+// early stop.
 func TestRates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newFakeCluster().follower
 		m.onWatch = func(from int64, send sendFunc) error {
 			for revision := from; ; revision++ {
-				if revision > m.status.Revision {
+				if revision > m.status.Revision { // past revisions arrive without delay
 					time.Sleep(time.Second)
 				}
 
 				batch := put(revision, "/registry/pods/a/b")
-				batch.Bytes = maxReceivedBytes / 4
+				batch.Bytes = maxReceivedBytes / 4 // stop the watch after four writes
 				if err := send(batch); err != nil {
 					return err
 				}
@@ -309,7 +316,7 @@ func TestRates(t *testing.T) {
 		listMembers := func(context.Context) []member {
 			members := []member{{EndpointState: etcd.EndpointState{Status: m.status}, client: m}}
 			time.Sleep(statusTimeout) // another member hangs
-			m.status.Revision += 3
+			m.status.Revision += 3    // one write for each second of waiting
 			return members
 		}
 

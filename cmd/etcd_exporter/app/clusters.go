@@ -25,14 +25,14 @@ const (
 	maxClockSamples = 32
 )
 
-// clusters holds the clusters of this shard.
+// clusters holds the clusters that this exporter's shard monitors.
 type clusters struct {
 	options Options
 	log     *slog.Logger
 	limits  collector.Limits
 
 	mu      sync.RWMutex
-	byName  map[string]cluster // replaced as a whole, never modified
+	byName  map[string]cluster // apply replaces the map and never modifies it
 	isFleet bool               // whether clusters are scraped at /probe rather than /metrics
 	closing sync.WaitGroup     // monitors that are being closed
 }
@@ -55,7 +55,7 @@ func (c cluster) endpoints() []etcd.Endpoint {
 
 // monitor holds the connections and background jobs of a cluster.
 type monitor struct {
-	config   config.Cluster // excludes the labels, so that changing them does not restart the monitor
+	config   config.Cluster // omits the labels, which can change without restarting the monitor
 	etcd     *etcd.Cluster
 	scraper  *collector.Scraper
 	jobs     *collector.Jobs
@@ -73,7 +73,7 @@ func newClusters(o Options) *clusters {
 }
 
 // apply opens new and changed clusters. An unchanged cluster keeps its connections and results, and a
-// removed cluster is closed once its last request has finished. Calls must not overlap.
+// removed cluster is closed once its last request has finished. apply must not be called concurrently.
 //
 // It returns false if any cluster could not be opened, in which case the caller should retry later.
 func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened bool) {
@@ -85,7 +85,7 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened boo
 			continue
 		}
 
-		// A cluster that was valid before is also in cfg.Clusters, with its last valid configuration.
+		// A cluster that used to be valid also appears in cfg.Clusters, with its last valid configuration.
 		entry, wasValid := next[failed.Name]
 		if !wasValid {
 			entry = cluster{name: failed.Name, labels: failed.Labels}
@@ -94,8 +94,8 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened boo
 		next[entry.name] = entry
 	}
 
-	// With cluster files or sharding, a single cluster still counts as a fleet, so that its metrics do not
-	// move from /metrics to /probe when a second cluster appears.
+	// With cluster files or sharding, even a single cluster counts as a fleet. Otherwise, its metrics would
+	// move from /metrics to /probe when a second cluster appeared.
 	mayGrow := len(cfg.ClusterFiles) > 0 || c.options.Shard != Shard{}
 
 	c.mu.Lock()
@@ -126,7 +126,7 @@ func (c *clusters) openChanged(
 		}
 
 		entry := cluster{name: cfg.Name, labels: cfg.Labels, monitor: old[cfg.Name].monitor}
-		cfg.Labels = nil // a change of labels must not restart the monitor
+		cfg.Labels = nil // changing the labels must not restart the monitor
 
 		if entry.monitor == nil || !entry.monitor.config.Equal(cfg) {
 			opened, err := c.open(ctx, cfg)
@@ -142,7 +142,8 @@ func (c *clusters) openChanged(
 	return next, allOpened
 }
 
-// logChanges logs added, changed and removed clusters, and new configuration errors. old is nil at startup.
+// logChanges logs new configuration errors and the clusters that were added, changed, or removed. At
+// startup, old is nil.
 func (c *clusters) logChanges(old, next map[string]cluster) {
 	for _, name := range slices.Sorted(maps.Keys(next)) {
 		before, existed := old[name]
@@ -245,7 +246,7 @@ func (c *clusters) list() []cluster {
 	return all
 }
 
-// close closes all clusters. It waits for at most shutdownTimeout, because a read from an unresponsive
+// close closes all clusters. It gives up waiting after shutdownTimeout because a read from an unresponsive
 // file system may never return.
 func (c *clusters) close() {
 	for _, entry := range c.list() {

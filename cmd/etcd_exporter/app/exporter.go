@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package app implements etcd_exporter: its web server and status page, configuration reloading, and
-// the status, top and report commands.
+// Package app implements etcd_exporter: its web server and status page, configuration reloading, and the
+// status, top, and report commands.
 package app
 
 import (
@@ -37,8 +37,8 @@ type Options struct {
 	ScrapeTimeout    time.Duration
 	TimeoutOffset    time.Duration // subtracted from the timeout that Prometheus sends
 	Shard            Shard
-	MaxKeyCounts     int      // concurrent key counts across all clusters
-	MaxSnapshotReads int      // concurrent snapshot reads across all clusters
+	MaxKeyCounts     int      // maximum concurrent key counts across all clusters
+	MaxSnapshotReads int      // maximum concurrent snapshot reads across all clusters
 	ExternalURL      *url.URL // nil to use the Host header of each request
 	Pprof            bool
 	Web              *web.FlagConfig
@@ -69,14 +69,14 @@ type server struct {
 	lastScrape       prometheus.Gauge
 }
 
-// Check loads and validates the configuration, including that of the web server.
+// Check loads and validates the exporter's configuration and the web server's configuration.
 func Check(o Options) (*config.Config, error) {
 	cfg, err := loadStrict(o)
 	if err != nil {
 		return nil, err
 	}
 
-	// Open the backup stores, because some invalid settings are only detected when their clients are created.
+	// Open the backup stores because some invalid settings go undetected until a store's client is created.
 	var errs []error
 	for _, c := range cfg.Clusters {
 		_, err := backup.Open(c, slog.New(slog.DiscardHandler))
@@ -121,7 +121,7 @@ func Run(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	s.recordReload()
 	defer s.clusters.close()
 
-	// Do not wait for this goroutine, because it may hang on an unresponsive file system.
+	// Run does not wait for this goroutine, which may hang on an unresponsive file system.
 	go s.watchConfig(ctx, reload)
 	return s.serve(ctx)
 }
@@ -164,7 +164,7 @@ func (s *server) load() (*config.Config, error) {
 		return nil, err
 	}
 
-	// The loader does not open the backup stores, so check those of a single cluster here.
+	// The loader does not open backup stores. If there is only one cluster, check its stores here.
 	hasSingleCluster := len(cfg.Clusters) == 1 && len(cfg.Failed) == 0 && len(cfg.ClusterFiles) == 0
 	if hasSingleCluster {
 		if _, err := backup.Open(cfg.Clusters[0], slog.New(slog.DiscardHandler)); err != nil {
@@ -220,10 +220,10 @@ func (s *server) serve(ctx context.Context) error {
 	return nil
 }
 
-// reload rereads the configuration. If that fails, the previous configuration stays active. Otherwise
-// it returns the individual clusters whose configuration is invalid.
+// reload rereads the configuration and returns the clusters whose settings are invalid. If the configuration
+// cannot be loaded at all, reload returns an error and the previous configuration stays active.
 func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
-	s.reloadMu.Lock() // lock before loading, so that concurrent reloads cannot apply an older file last
+	s.reloadMu.Lock() // lock before loading so that an older configuration cannot replace a newer one
 	defer s.reloadMu.Unlock()
 
 	cfg, err := s.load()
@@ -247,7 +247,7 @@ func (s *server) recordReload() {
 	s.reloadTime.SetToCurrentTime()
 }
 
-// refresh applies changes to the cluster files, and retries the clusters that could not be opened.
+// refresh applies changes to the cluster files and retries the clusters that could not be opened.
 func (s *server) refresh(ctx context.Context) {
 	if s.loader == nil {
 		return
@@ -271,7 +271,7 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 		}
 	}
 
-	// Clusters must outlive ctx, so that running scrapes can finish at shutdown.
+	// Clusters must outlive ctx so that running scrapes can finish at shutdown.
 	s.needsRetry = !s.clusters.apply(context.WithoutCancel(ctx), cfg)
 	s.config = cfg
 }

@@ -22,11 +22,10 @@ import (
 	"github.com/etcdops/etcdops/collector"
 )
 
-// minTimeout is the shortest useful scrape timeout. With a shorter one, a scrape would time out before
-// etcd could respond.
+// minTimeout is the shortest useful scrape timeout. Anything shorter would expire before etcd could respond.
 const minTimeout = 50 * time.Millisecond
 
-// timeoutHeader is sent by Prometheus with every scrape.
+// timeoutHeader is the header in which Prometheus sends the timeout of each scrape.
 const timeoutHeader = "X-Prometheus-Scrape-Timeout-Seconds"
 
 func (s *server) routes() http.Handler {
@@ -94,7 +93,7 @@ func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.clusters.acquire(s.clusters.singleName())
 	defer release()
 
-	if !ok { // the clusters of a fleet are served at /probe
+	if !ok { // a fleet's clusters are served at /probe
 		s.writeMetrics(w, r, s.registry, configValid(s.clusters.list()...))
 		return
 	}
@@ -122,8 +121,8 @@ func (s *server) probe(w http.ResponseWriter, r *http.Request) {
 	s.scrape(w, r, c, only)
 }
 
-// scrape serves a cluster's metrics together with those of the other gatherers. If only is not empty,
-// it runs only those collectors.
+// scrape serves a cluster's metrics together with the metrics from others. It runs the collectors named in
+// only, or all enabled collectors if only is empty.
 func (s *server) scrape(
 	w http.ResponseWriter, r *http.Request, c cluster, only []string, others ...prometheus.Gatherer,
 ) {
@@ -206,9 +205,9 @@ func (s *server) knownClusters() string {
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// timeout returns the timeout that Prometheus sends, minus --scrape.timeout-offset. It returns
-// --scrape.timeout instead if the header is missing or invalid, or if the result is below minTimeout or
-// above --scrape.timeout.
+// timeout returns the timeout that Prometheus sends, minus --scrape.timeout-offset. It falls back to
+// --scrape.timeout if the header is missing or invalid, or if the result is below minTimeout or above
+// --scrape.timeout.
 func (s *server) timeout(r *http.Request) time.Duration {
 	seconds, _ := strconv.ParseFloat(r.Header.Get(timeoutHeader), 64) // 0 if missing or malformed
 	timeout := time.Duration(seconds*float64(time.Second)) - s.options.TimeoutOffset

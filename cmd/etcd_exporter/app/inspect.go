@@ -29,23 +29,23 @@ const (
 	starvedReason = "requests timed out while this process was waiting for a CPU"
 )
 
-// inspection holds the results of examining a cluster once, for the status and report commands.
+// inspection holds the results of a one-time check of a cluster, which the status and report commands print.
 type inspection struct {
 	*collector.Results
 	config     config.Cluster
 	timeoutErr error // reported for anything that did not finish in time
 
-	noCollectors bool // no collector is enabled
-	checksClocks bool // the clock collector is enabled
+	noCollectors bool // whether all collectors are disabled
+	checksClocks bool // whether the clock collector is enabled
 	counts       []collector.KeyCount
 	sizes        *sizeEstimate // nil if the keyspace collector is disabled
 	stores       []storeResult
 }
 
-// sizeEstimate is an estimate of what takes up space in one member's database.
+// sizeEstimate describes what takes up space in one member's database.
 type sizeEstimate struct {
 	keyspace.Estimate
-	prefix string // set if the etcd user may only read the keys under this prefix
+	prefix string // set if the etcd user can read only the keys under this prefix
 	err    error
 }
 
@@ -56,8 +56,8 @@ type storeResult struct {
 	done   bool // whether the store was listed and verified in time
 }
 
-// inspect examines a cluster and returns within timeout. It returns an error only if the configuration
-// is invalid or ctx is done. Problems with the cluster are part of the result.
+// inspect examines a cluster and returns within timeout. It returns an error only if the configuration is
+// invalid or ctx is done. Problems with the cluster are reported in the inspection instead.
 func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Duration) (*inspection, error) {
 	log := slog.New(slog.DiscardHandler)
 	stores, err := backup.Open(cfg, log)
@@ -78,7 +78,7 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	timer := time.AfterFunc(timeout, cancel)
 	defer timer.Stop()
 
-	observeTimeout := min(o.ScrapeTimeout, timeout/2) // leave time for the keys and backups
+	observeTimeout := min(o.ScrapeTimeout, timeout/2) // leave time to check the keys and backups
 	observation := observeOnce(inspectCtx, cluster, observeTimeout, len(stores) > 0)
 
 	names := inspectionCollectors(o.Collectors)
@@ -120,8 +120,8 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	return in, nil
 }
 
-// inspectionCollectors returns the collectors that an inspection runs. The hash and writers collectors
-// would take minutes, and backups are verified separately.
+// inspectionCollectors returns the collectors that an inspection runs. It omits the hash and writers
+// collectors, which would take minutes, and the backup collector, because checkStore does that work.
 func inspectionCollectors(enabled []string) []string {
 	names := []string{"status", "members", "alarms", "tls"}
 	for _, optional := range []string{"clock", "keyspace"} {
@@ -132,21 +132,21 @@ func inspectionCollectors(enabled []string) []string {
 	return names
 }
 
-// observeOnce queries the cluster for everything that an inspection needs, waiting for at most timeout.
+// observeOnce queries the cluster for everything that an inspection needs, giving up after timeout.
 func observeOnce(ctx context.Context, cluster *etcd.Cluster, timeout time.Duration, hasBackups bool) *etcd.Observation {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	extra := etcd.Certificates | etcd.Compaction
 	if hasBackups {
-		// Comparing a backup with the cluster uses the members' start times to detect a possible restore.
+		// When a backup is compared with the cluster, the members' start times can reveal a restore.
 		extra |= etcd.Processes
 	}
 	return cluster.Observe(ctx, extra)
 }
 
-// runUntilDone runs f and reports whether f returned before ctx was done. Once ctx is done, f is left
-// running in the background, because a call to an unresponsive file system may never return.
+// runUntilDone runs f and reports whether f returned before ctx was done. Because a call to an unresponsive
+// file system may never return, f is left running in the background once ctx is done.
 func runUntilDone(ctx context.Context, f func()) bool {
 	done := make(chan struct{})
 	go func() {
@@ -161,11 +161,11 @@ func runUntilDone(ctx context.Context, f func()) bool {
 	return ctx.Err() == nil
 }
 
-// collectAll runs the collectors until their background jobs have results.
+// collectAll runs the collectors repeatedly until their background jobs have results or ctx is done.
 func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observation, checksClocks bool) {
 	isCounting := func(k *collector.Keyspace) bool { return !k.Count().Attempted }
 	for {
-		_, _ = scraper.Collect(o, nil) // the error only affects the metrics, which are not used
+		_, _ = scraper.Collect(o, nil) // the error affects only the metrics, which are discarded
 
 		last := scraper.Last()
 		clocksPending := checksClocks && isMeasuringClocks(last)
@@ -203,7 +203,7 @@ func (in *inspection) setResults(last *collector.Results, o *etcd.Observation, s
 		results = *last
 	}
 
-	// With ActiveExporter set, Diagnose allows for backups on other hosts. IsSelf is true because an
+	// Setting ActiveExporter tells Diagnose that backups may be on other hosts. IsSelf is true because an
 	// inspection always counts the keys itself.
 	if in.config.ExporterPerMember {
 		results.ActiveExporter = &collector.ActiveExporter{IsSelf: true}
@@ -211,7 +211,9 @@ func (in *inspection) setResults(last *collector.Results, o *etcd.Observation, s
 
 	results.Backups = stores
 	results.Failing = maps.Clone(results.Failing)
-	delete(results.Failing, "keyspace") // this error names key prefixes, so keyCheckFailures reports the failure instead
+
+	// The keyspace collector's error reveals key prefixes, so keyCheckFailures reports the failure instead.
+	delete(results.Failing, "keyspace")
 	in.Results = &results
 
 	for _, k := range results.Keys {
@@ -255,8 +257,8 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 	return storeResult{StoreStatus: store.Status(), config: store.Config, done: done}
 }
 
-// estimate estimates what takes up space in the database. If the database is nearly full, it uses the
-// same thorough method as etcd_remediator.
+// estimate samples the keys to find out what takes up space in the database. If the database is nearly full,
+// it uses the same thorough method as etcd_remediator.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizeEstimate {
 	reader := memberForEstimate(o)
 	client := cluster.Client(reader.URL)
@@ -265,14 +267,15 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	}
 
 	effort := keyspace.Quick
-	if o.NoSpace() || quotaLevel(&reader.EndpointState) > OK {
+	isNearlyFull := o.NoSpace() || quotaLevel(&reader.EndpointState) > OK
+	if isNearlyFull {
 		effort = keyspace.Thorough
 	}
 
 	s := &sizeEstimate{}
 	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse, effort)
 
-	// A user who may not read the whole database may still be allowed to read the configured prefix.
+	// An etcd user who cannot read the whole database may still have access to the configured prefix.
 	prefix := in.config.Keyspaces[0].Prefix
 	if errors.Is(s.err, etcd.ErrPermissionDenied) && strings.HasSuffix(prefix, "/") {
 		s.prefix = prefix
@@ -286,7 +289,7 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	return s
 }
 
-// memberForEstimate returns the member to read keys from, or the zero value if none is responding.
+// memberForEstimate returns the member to read keys from, or the zero value if no member is responding.
 func memberForEstimate(o *etcd.Observation) etcd.MemberState {
 	if member, ok := o.MemberForReads(); ok {
 		return member
@@ -299,8 +302,9 @@ func memberForEstimate(o *etcd.Observation) etcd.MemberState {
 	return etcd.MemberState{}
 }
 
-// problems returns the problems that the status page would show, plus an Unknown problem for each check
-// that could not be completed, most severe first. A cluster without any problems is healthy.
+// problems returns the problems that the status page would show, plus an Unknown problem for each check that
+// could not be completed. The most severe problems come first. An empty result means that the cluster is
+// healthy.
 func (in *inspection) problems(now time.Time) []Diagnosis {
 	var found diagnoses
 
@@ -337,7 +341,7 @@ func (in *inspection) incompleteChecks() []Diagnosis {
 			starvedReason)
 	}
 
-	// If all endpoints are down, that problem already explains why members and keys were not checked.
+	// If all endpoints are down, Diagnose has already explained why members and keys were not checked.
 	if in.AnyUp() {
 		found.addUnknown("Not all members could be checked",
 			"Configure exactly one endpoint per member, or enable discovery.",
@@ -353,8 +357,8 @@ func (in *inspection) incompleteChecks() []Diagnosis {
 	return found
 }
 
-// isMisleading reports whether a problem may be caused by CPU starvation of this process, or is
-// superseded by the NOSPACE alarm.
+// isMisleading reports whether a problem should be omitted, either because this process was starved of CPU
+// time and may have caused it, or because the NOSPACE alarm supersedes it.
 func (in *inspection) isMisleading(d Diagnosis) bool {
 	switch d.Alert {
 	case "EtcdQuorumLost", "EtcdMemberDown":
@@ -365,8 +369,8 @@ func (in *inspection) isMisleading(d Diagnosis) bool {
 	return false
 }
 
-// memberCheckFailures describes what could not be determined about the members. It skips endpoints that Diagnose
-// already reports.
+// memberCheckFailures describes what could not be determined about the members. It skips endpoints that
+// Diagnose already reports.
 func (in *inspection) memberCheckFailures() []string {
 	var failures []string
 	if in.ListErr != nil {
@@ -403,8 +407,8 @@ func (in *inspection) unmatchedEndpoints() []etcd.EndpointState {
 			return listed
 		}
 
-		// An endpoint that is down has no member ID. Discovered endpoints come from the member list, and
-		// the others are matched by URL.
+		// An endpoint that is down reports no member ID. A discovered endpoint came from the member list, so
+		// it belongs to a member. A configured endpoint has to be matched by URL.
 		hasURL := func(m etcd.MemberState) bool { return m.URL == e.URL }
 		return e.Discovered || slices.ContainsFunc(in.Members, hasURL)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// nativeMetrics streams a member's own /metrics, fetched with the cluster's credentials. The url
-// parameter must be one of the cluster's known endpoints, and defaults to the local member.
+// nativeMetrics streams a member's own /metrics, fetched with the cluster's credentials. The url parameter
+// must be one of the cluster's known endpoints and defaults to the local member.
 func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.findCluster(w, r)
 	if !ok {
@@ -69,6 +69,6 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 
 	if _, err := io.Copy(w, resp.Body); err != nil {
 		s.log.Debug("failed to forward etcd's metrics", "cluster", c.name, "url", endpoint, "err", err)
-		panic(http.ErrAbortHandler) // abort the connection, so that a partial response does not look complete
+		panic(http.ErrAbortHandler) // abort the connection so that a partial response does not look complete
 	}
 }

@@ -29,7 +29,7 @@ var (
 	pageCSS string
 )
 
-// Longer texts are truncated on the status page.
+// The status page truncates text that exceeds these lengths.
 const (
 	maxPageValueLength  = 200
 	maxPageDetailLength = 500 // details of a problem
@@ -56,7 +56,7 @@ type clusterView struct {
 	Age      string              // time since the last scrape
 }
 
-// fact is an entry in the summary of a cluster.
+// fact is an entry in a cluster's summary.
 type fact struct {
 	Name  string
 	Value string
@@ -68,13 +68,13 @@ type page struct {
 	Shard   string // I/N, or empty without --shard
 	Now     time.Time
 	IsFleet bool // whether clusters are scraped at /probe rather than /metrics
-	IsList  bool // whether to show one row per cluster rather than the details of one
+	IsList  bool // whether to show one row per cluster rather than a single cluster's details
 
 	Clusters []clusterView // most severe first
 	Counts   []stateCount  // most severe first
 }
 
-// stateCount is the number of clusters in a state.
+// stateCount is the number of clusters in a given state.
 type stateCount struct {
 	State    string
 	Level    Level
@@ -210,7 +210,7 @@ func (v *clusterView) describeVoters() {
 
 	var monitored, healthy int
 	for _, m := range voters {
-		if m.URL != "" {
+		if m.URL != "" { // the exporter has an endpoint for this member
 			monitored++
 		}
 		if m.Healthy().Status == etcd.True {
@@ -231,7 +231,7 @@ func (v *clusterView) describeVoters() {
 	}
 }
 
-// describeData adds the leader, the revisions, the exporter that counts keys, and the alarms.
+// describeData adds facts about the leader, the revisions, the exporter that counts keys, and the alarms.
 func (v *clusterView) describeData() {
 	if leader, ok := v.Last.Leader(); ok {
 		v.addFact("Leader", "%s", leader.DisplayName())

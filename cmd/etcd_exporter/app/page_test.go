@@ -77,7 +77,7 @@ func TestProblems(t *testing.T) {
 			want:   "critical EtcdDataInconsistent",
 		},
 		"database is approaching the quota": {
-			change: func(r *collector.Results) { r.Endpoints[1].Status.DBSize = 6500 },
+			change: func(r *collector.Results) { r.Endpoints[1].Status.DBSize = 6500 }, // the quota is 8000
 			want:   "warning EtcdQuotaLow",
 		},
 		"nearly full": {
@@ -124,6 +124,8 @@ func TestProblems(t *testing.T) {
 			change: expires("server", 2*time.Hour, day),
 			want:   "critical EtcdCertificateExpiring",
 		},
+
+		// A 1 GB disk needs a reserve of 100 MB.
 		"small volume": {
 			change: disk(1e5, collector.Disk{Free: 110e6, Size: 1e9}),
 		},
@@ -135,6 +137,8 @@ func TestProblems(t *testing.T) {
 			change: disk(1e5, collector.Disk{Free: 900e6, Size: 1e9, LimitsInodes: true}),
 			want:   "warning EtcdDiskLow",
 		},
+
+		// A 1 TB disk needs the maximum reserve of 1 GB, plus 1.2 GB to copy 1 GB of data.
 		"large volume": {
 			change: disk(1e9, collector.Disk{Free: 2.3e9, Size: 1e12}),
 		},
@@ -142,6 +146,8 @@ func TestProblems(t *testing.T) {
 			change: disk(1e9, collector.Disk{Free: 2.1e9, Size: 1e12}),
 			want:   "warning EtcdDiskLow",
 		},
+
+		// A WAL disk needs only the reserve, which is at least 64 MB.
 		"WAL needs no copy": {
 			change: disk(1e9, collector.Disk{WAL: true, Free: 200e6, Size: 1e9}),
 		},
@@ -153,9 +159,9 @@ func TestProblems(t *testing.T) {
 
 	for name, test := range tests {
 		r := &collector.Results{Observation: etcdtest.Cluster(3), Clocks: map[string]collector.ClockSkew{}}
-		last := *r.Endpoints[0].List
+		lastKnownMembers := *r.Endpoints[0].List
 		test.change(r)
-		r.Join(&last, nil)
+		r.Join(&lastKnownMembers, nil)
 
 		var got []string
 		for _, p := range Diagnose(r, now) {
@@ -167,11 +173,11 @@ func TestProblems(t *testing.T) {
 	}
 }
 
-// TestPage checks that untrusted names are escaped, and that a cluster is shown before its first scrape.
+// TestPage checks that untrusted names are escaped and that a cluster is shown before its first scrape.
 func TestPage(t *testing.T) {
 	o := etcdtest.Cluster(3)
 	o.Endpoints[0].List.Members[0].Name = "<script>\x1b\u202e"
-	o.Endpoints[1].Status.Version = "3.5.5"
+	o.Endpoints[1].Status.Version = "3.5.5" // a version with known issues
 	etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
 	o.Join(nil, nil)
 	o.At = now.Add(-12 * time.Second)
@@ -205,6 +211,7 @@ func TestPage(t *testing.T) {
 	}
 }
 
+// TestPageFormats checks how the page renders joined errors, backup intervals, and quota usage.
 func TestPageFormats(t *testing.T) {
 	r := &collector.Results{
 		Observation: etcdtest.Cluster(3),
@@ -231,7 +238,7 @@ func TestPageFormats(t *testing.T) {
 	}
 }
 
-// TestSlowReads checks that slow reads are only reported if they persist.
+// TestSlowReads checks that slow reads are reported only if they persist.
 func TestSlowReads(t *testing.T) {
 	scraper := collector.NewScraper([]string{"health"}, collector.Deps{})
 	for _, scrape := range []struct {
@@ -241,11 +248,11 @@ func TestSlowReads(t *testing.T) {
 	}{
 		{at: 0, took: time.Second},
 		{at: 5 * time.Second, took: time.Second},
-		{at: 10 * time.Second, took: time.Second},
+		{at: 10 * time.Second, took: time.Second}, // three slow reads, but in less than a minute
 		{at: time.Minute, took: time.Second, want: true},
-		{at: 2 * time.Minute, took: 200 * time.Millisecond},
+		{at: 2 * time.Minute, took: 200 * time.Millisecond}, // a fast read resets the count
 		{at: 3 * time.Minute, took: time.Second},
-		{at: 4 * time.Minute, took: time.Second},
+		{at: 4 * time.Minute, took: time.Second}, // a full minute, but only two slow reads
 		{at: 5 * time.Minute, took: time.Second, want: true},
 	} {
 		o := etcdtest.Cluster(3)

@@ -35,13 +35,13 @@ func (l Level) String() string { return [...]string{"ok", "unknown", "warning", 
 // MarshalText encodes the level as its name.
 func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
-// Diagnosis describes a problem with a cluster and what to do about it. It has the name and severity of
-// the alert that reports the same problem.
+// Diagnosis describes a problem with a cluster and what to do about it. Its name and severity match those of
+// the alert for the same problem.
 type Diagnosis struct {
 	Level   Level
 	Alert   string
 	Summary string
-	Details []string // one entry per affected member, endpoint or store
+	Details []string // one entry per affected member, endpoint, or store
 	Next    string   // the first step to take, in full sentences
 	Command string   // optional command for that step, without the flags that select the cluster
 }
@@ -58,30 +58,30 @@ const (
 	maxClockSkew     = time.Second
 	overdueIntervals = 2 // a backup is stale after this many intervals
 
-	// A certificate is reported once its remaining time is below both a fixed duration and a fraction of
-	// its lifetime. The fraction keeps short-lived certificates from being reported constantly.
+	// A certificate is reported once the time until it expires is less than both a fixed duration and a
+	// fraction of its lifetime. The fraction keeps short-lived certificates from being reported constantly.
 	caWarning           = 180 * 24 * time.Hour
 	certificateWarning  = 30 * 24 * time.Hour
 	certificateCritical = 7 * 24 * time.Hour
 	lifetimeWarning     = 0.2
 	lifetimeCritical    = 0.1
 
-	// A disk needs room for a copy of the data in use, plus a reserve.
-	diskCopyFactor   = 1.2
-	diskReserveShare = 0.1
+	// A data disk needs room for a copy of the data in use, and every disk needs a reserve.
+	diskCopyFactor   = 1.2  // room for the copy, relative to the data in use
+	diskReserveShare = 0.1  // fraction of the disk's size
 	minDiskReserve   = 64e6 // bytes
 	maxDiskReserve   = 1e9  // bytes
 	minFreeInodes    = 1000
 )
 
-// Slow reads are reported once at least minSlowReads consecutive reads, spanning at least minSlowTime,
-// have been slow.
+// An endpoint is reported as slow after at least minSlowReads consecutive slow reads that span at least
+// minSlowTime.
 const (
 	minSlowReads = 3
 	minSlowTime  = time.Minute
 )
 
-// These summaries have their own next step, which replaces the alert's usual one.
+// Each of these summaries has its own next step, which replaces the alert's default step.
 const (
 	summaryNoResponse    = "No endpoint is responding"
 	summaryLoginTimeout  = "A member is running, but logins are timing out, which suggests that quorum is lost"
@@ -95,7 +95,7 @@ const (
 	recoverSpaceCommand = "etcd_remediator run recover_space"
 )
 
-// Diagnose returns the problems of a cluster, most severe first.
+// Diagnose returns a cluster's problems, most severe first.
 func Diagnose(r *collector.Results, now time.Time) []Diagnosis {
 	var found diagnoses
 	found.checkQuorum(r)
@@ -165,14 +165,14 @@ func (ds *diagnoses) checkQuorum(r *collector.Results) {
 	monitorsAllMembers := len(r.Members) == len(r.Endpoints)
 	isLeaderless := leader.Status == etcd.False && monitorsAllMembers && quorum.Status != etcd.True
 
-	// Logging in requires a quorum, so a member that is running but times out on logins has probably lost it.
-	timedOut := slices.IndexFunc(r.Endpoints, func(e etcd.EndpointState) bool {
+	// Logging in requires a quorum, so login timeouts on a running member suggest that quorum is lost.
+	loginTimeoutIndex := slices.IndexFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		return e.Stalled && etcd.IsLoginTimeout(e.StatusErr)
 	})
 
 	switch {
-	case timedOut >= 0 && !r.AnyUp():
-		ds.add(Critical, "EtcdQuorumLost", summaryLoginTimeout, "%s", r.Endpoints[timedOut].URL)
+	case loginTimeoutIndex >= 0 && !r.AnyUp():
+		ds.add(Critical, "EtcdQuorumLost", summaryLoginTimeout, "%s", r.Endpoints[loginTimeoutIndex].URL)
 	case isQuorumLost && neverResponded:
 		ds.add(Critical, "EtcdQuorumLost", summaryNoResponse,
 			"the member list is unknown, so members at other addresses may still have a quorum")
@@ -183,7 +183,7 @@ func (ds *diagnoses) checkQuorum(r *collector.Results) {
 	}
 }
 
-// checkAgreement checks that all endpoints report the same cluster ID, members and leader.
+// checkAgreement checks that all endpoints report the same cluster ID, members, and leader.
 func (ds *diagnoses) checkAgreement(r *collector.Results) {
 	for _, subject := range []string{etcd.ViewClusterID, etcd.ViewMembership, etcd.ViewLeader} {
 		distinct := map[string]bool{}
@@ -233,7 +233,7 @@ func (ds *diagnoses) checkMembers(r *collector.Results) {
 	}
 }
 
-// checkEndpoint checks an endpoint's connection, quota, disks, read latency and clock.
+// checkEndpoint checks an endpoint's connection, quota, disks, read latency, and clock.
 func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) {
 	switch {
 	case e.CannotConnect():
@@ -293,8 +293,8 @@ func (ds *diagnoses) checkCertificates(r *collector.Results, now time.Time) {
 	}
 }
 
-// checkStore checks a store's backups and restore drills. With one exporter per member, it does not
-// report missing files, which may be on another member's host. The alerts cover that case.
+// checkStore checks a store's backups and restore drills. With one exporter per member, a missing file may
+// be on another member's host, so checkStore leaves that case to the alerts.
 func (ds *diagnoses) checkStore(store backup.Config, state backup.StoreStatus, perMember bool, now time.Time) {
 	if state.Checked.IsZero() { // the store has not been listed yet
 		return
@@ -316,13 +316,13 @@ func (ds *diagnoses) checkStore(store backup.Config, state backup.StoreStatus, p
 
 // checkBackupAge reports a store that cannot be read or has no recent backup.
 func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatus, now time.Time) {
-	var last time.Time
+	var lastBackup time.Time
 	if state.Unverified != nil {
-		last = state.Unverified.Time
+		lastBackup = state.Unverified.Time
 	} else if state.Valid != nil {
-		last = state.Valid.Comparison.DataTime
+		lastBackup = state.Valid.Comparison.DataTime
 	}
-	overdue := now.Sub(last) > overdueIntervals*store.Interval
+	overdue := now.Sub(lastBackup) > overdueIntervals*store.Interval
 
 	switch {
 	case state.Err != nil:
@@ -332,16 +332,17 @@ func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatu
 	case state.Newest != nil && state.Newest.Comparison.Current.Status == etcd.False:
 		ds.add(Warning, "EtcdBackupStale", "The newest backup has old data",
 			"%s: %s: %s", store.Name, state.Newest.Name, state.Newest.Comparison.Current.Reason)
-	case last.IsZero():
+	case lastBackup.IsZero():
 		ds.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, state))
 	case overdue:
 		ds.add(Warning, "EtcdBackupStale", "There is no recent backup",
 			"%s: the last backup was taken %s, but one is due every %s",
-			store.Name, relativeTime(last, now), model.Duration(store.Interval))
+			store.Name, relativeTime(lastBackup, now), model.Duration(store.Interval))
 	}
 }
 
-// checkNewestBackup reports an invalid backup. f is nil if the store has none.
+// checkNewestBackup reports a problem if f, the store's newest backup, is invalid. f is nil if the store has
+// no backups.
 func (ds *diagnoses) checkNewestBackup(store backup.Config, f *backup.File) {
 	if f == nil || !f.Invalid() {
 		return
@@ -375,8 +376,8 @@ func (ds *diagnoses) checkDrill(store backup.Config, state backup.StoreStatus, n
 	}
 }
 
-// checkCollectors reports failing collectors, unless the failure is explained by a lost quorum or is
-// already covered by checkStore.
+// checkCollectors reports failing collectors, unless quorum is lost and explains the failures. It skips the
+// backup collector, which checkStore covers.
 func (ds *diagnoses) checkCollectors(r *collector.Results) {
 	if r.HasQuorum().Status == etcd.False {
 		return
@@ -427,6 +428,7 @@ func (d Diagnosis) withNextStep() Diagnosis {
 		d.Next = "Fix the setting or permission mentioned in the error."
 	}
 
+	// Some summaries override the alert's default step.
 	switch d.Summary {
 	case summaryNoResponse:
 		d.Next = "Check the endpoints and whether etcd is running. Query the other members before any restart."
@@ -452,7 +454,7 @@ func quotaLevel(e *etcd.EndpointState) Level {
 	}
 }
 
-// certificateLevel rates the time that is left until a certificate expires.
+// certificateLevel rates how close a certificate is to expiring.
 func certificateLevel(c collector.Certificate, now time.Time) Level {
 	warnBefore := certificateWarning
 	if c.Role == collector.RoleIssuer {
@@ -470,7 +472,7 @@ func certificateLevel(c collector.Certificate, now time.Time) Level {
 	}
 }
 
-// describeProblems returns the name of a store followed by its problems.
+// describeProblems returns a store's name followed by its problems.
 func describeProblems(store backup.Config, state backup.StoreStatus) string {
 	parts := []string{store.Name}
 	for _, p := range state.Problems {

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// maxReportClusters is the maximum number of clusters in a report. They are inspected concurrently.
+	// maxReportClusters is the maximum number of clusters in a report, all of which are inspected
+	// concurrently.
 	maxReportClusters = 4
 	// redacted replaces private text in a report.
 	redacted = "(redacted)"
@@ -29,8 +30,8 @@ const (
 		"all other parts of keys, including prefixes, namespaces and custom resources; fields whose value is unknown"
 )
 
-// report is the output of the report command. Because it is meant to be published, every field is
-// copied explicitly.
+// report is the output of the report command. The output is meant to be published, so every field is copied
+// explicitly to keep private data out.
 type report struct {
 	Version  string          `json:"version"`
 	Platform string          `json:"platform"`
@@ -58,8 +59,8 @@ type resourceUsage struct {
 	OldBytes int64  `json:"old_bytes"`
 }
 
-// Report inspects the target's clusters for at most timeout, and writes the results as JSON that is safe
-// to attach to a public issue. A cluster that is down is not an error.
+// Report inspects the target's clusters and writes the results as JSON that is safe to attach to a public
+// issue. The inspection ends after timeout. A cluster that is down does not cause an error.
 func Report(ctx context.Context, o Options, target Target, timeout time.Duration, out io.Writer) error {
 	found, source, err := target.find(maxReportClusters)
 	if err != nil {
@@ -126,13 +127,13 @@ func (in *inspection) report(source string) clusterReport {
 	return r
 }
 
-// publicKeyFacts returns a copy with private names redacted. Errors are kept, because they contain no keys.
+// publicKeyFacts returns a copy with private names redacted. Errors contain no keys, so they are kept.
 func publicKeyFacts(private keyFacts) keyFacts {
 	public := keyFacts{KeyCounts: []keyCountFacts{}}
 	for _, c := range private.KeyCounts {
 		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
 
-		// Groups are resources only under the default Kubernetes prefixes. Elsewhere, even a group called
+		// Group names are resource names only under the default Kubernetes prefixes. Elsewhere, even
 		// "secrets" may be a private name, such as a namespace.
 		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
 		for _, g := range c.Groups {
@@ -151,7 +152,7 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	return public
 }
 
-// publicEstimate returns a copy without namespaces and individual keys, and with private names redacted.
+// publicEstimate returns a copy that omits namespaces and individual keys and redacts private names.
 func publicEstimate(private *estimateFacts) *estimateFacts {
 	public := &estimateFacts{
 		Keys:             private.Keys,
@@ -175,9 +176,9 @@ func publicEstimate(private *estimateFacts) *estimateFacts {
 	return public
 }
 
-// publicName redacts a key segment unless it is a well-known Kubernetes name. The position of a segment
-// is no guide, because other applications may store keys under /registry/ and put tokens or addresses
-// in any segment.
+// publicName redacts a key segment unless it is a well-known Kubernetes name. A segment's position does not
+// make it safe: other applications may store keys under /registry/ and put tokens or addresses in any
+// segment.
 func publicName(name string) string {
 	if kubernetes.IsWellKnown(name) {
 		return name

@@ -14,7 +14,7 @@ type targetGroup struct {
 	Labels  map[string]string `json:"labels"`
 }
 
-// sd lists one target group per cluster, so that a single scrape job covers all of them.
+// sd lists one target group per cluster so that a single scrape job can cover every cluster.
 func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Shard selects the clusters that one process monitors. The zero value selects all clusters. It
-// implements kingpin.Value.
+// Shard is a kingpin.Value that selects the clusters that one process monitors. The zero value selects all
+// clusters.
 type Shard struct {
 	index int // zero-based
 	count int

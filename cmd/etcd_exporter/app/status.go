@@ -25,7 +25,7 @@ type status struct {
 	keyFacts
 }
 
-// keyFacts holds all the parts of a status that can contain key names.
+// keyFacts holds every part of the status output that can contain key names.
 type keyFacts struct {
 	KeyCounts []keyCountFacts `json:"key_counts"`
 	Estimate  *estimateFacts  `json:"size_estimate,omitempty"`
@@ -71,8 +71,8 @@ type objectSize struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// Status inspects a cluster for at most timeout and prints the results. output is "text" or "json".
-// Problems with the cluster are not errors: Status returns the level of the most severe one instead.
+// Status inspects a cluster, giving up after timeout, and prints the results. output is "text" or "json".
+// Problems with the cluster are not errors; Status returns the level of the most severe problem instead.
 func Status(
 	ctx context.Context, o Options, target Target, timeout time.Duration, output string, out io.Writer,
 ) (Level, error) {
@@ -149,7 +149,8 @@ func (s *sizeEstimate) facts() *estimateFacts {
 	return e
 }
 
-// keyName escapes a key segment the same way as metric labels do, but leaves an empty segment empty.
+// keyName escapes a key segment as it would appear in a metric label, except that an empty segment stays
+// empty.
 func keyName(name string) string {
 	if name == "" {
 		return ""
@@ -166,7 +167,7 @@ func errorText(err error) string {
 
 // condition is the JSON form of an etcd.Condition.
 type condition struct {
-	Status string `json:"status"` // yes, no or unknown
+	Status string `json:"status"` // "yes", "no", or "unknown"
 	Reason string `json:"reason,omitempty"`
 }
 
@@ -175,8 +176,8 @@ func conditionOf(c etcd.Condition) condition {
 	return condition{Status: words[c.Status], Reason: c.Reason}
 }
 
-// printJSON prints indented JSON. It escapes all invisible characters, even those that JSON allows,
-// because a terminal might interpret them.
+// printJSON prints indented JSON. Because a terminal might interpret invisible characters, printJSON escapes
+// them even where JSON does not require it.
 func printJSON(out io.Writer, value any) error {
 	encoded, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
@@ -190,7 +191,7 @@ func printJSON(out io.Writer, value any) error {
 			continue
 		}
 
-		// A JSON escape holds one UTF-16 code unit, so some characters need two.
+		// A JSON escape holds one UTF-16 code unit, so some characters need two escapes.
 		for _, unit := range utf16.AppendRune(nil, r) {
 			fmt.Fprintf(&text, `\u%04x`, unit)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// clusterFacts is the part of a status that the report command also publishes. No field may contain a
-// secret, or any part of a key or value. Unknown values are omitted rather than reported as zero.
+// clusterFacts is the part of the status output that the report command also publishes. No field may contain
+// a secret or any part of a key or value. Unknown values are omitted rather than reported as zero.
 type clusterFacts struct {
 	Cluster  string         `json:"cluster"`
 	State    string         `json:"state"`
@@ -65,7 +65,7 @@ type endpointFacts struct {
 	Disks      []diskFacts    `json:"disks,omitempty"`
 }
 
-// responseFacts holds the responses of an endpoint that is up.
+// responseFacts holds what an endpoint reports when it is up.
 type responseFacts struct {
 	MemberID         string   `json:"member_id"`
 	ClusterID        string   `json:"cluster_id"`
@@ -200,7 +200,8 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	return f
 }
 
-// quorum is like HasQuorum, but returns an unknown condition if the evidence for a lost quorum is unreliable.
+// quorum is like HasQuorum but returns an unknown condition if the evidence that quorum is lost is
+// unreliable.
 func (in *inspection) quorum() etcd.Condition {
 	quorum := in.HasQuorum()
 
@@ -227,6 +228,8 @@ func problemFactsOf(d Diagnosis) problemFacts {
 	}
 }
 
+// memberFacts converts a member to its JSON form. If this process was starved of CPU time, a failed health
+// check proves nothing, so the member's health is reported as unknown.
 func (in *inspection) memberFacts(m etcd.MemberState) memberFacts {
 	health := m.Healthy()
 	if in.Starved && health.Status == etcd.False {
@@ -330,10 +333,11 @@ func (in *inspection) storeFacts(s storeResult) storeFacts {
 	return f
 }
 
+// newestFileFacts converts a store's newest backup to its JSON form. s.Newest must not be nil.
 func (in *inspection) newestFileFacts(s storeResult) *fileFacts {
 	file := s.Newest
 
-	var valid etcd.Condition
+	var valid etcd.Condition // unknown unless a case sets the status
 	switch {
 	case file.Valid():
 		valid.Status = etcd.True

@@ -17,17 +17,17 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// These limits keep the text output on one screen. They do not apply to the JSON output.
+// These limits keep the text output to a single screen. They do not apply to the JSON output.
 const (
 	screenColumns    = 100
 	labelColumns     = 14
 	maxCellLength    = 60        // characters
 	maxTextLength    = 400       // characters
-	maxShownItems    = 3         // key groups per list, and details per problem
+	maxShownItems    = 3         // items per list, such as key groups or a problem's details
 	largeObjectBytes = 100 << 10 // keys of at least this size are listed as large
 )
 
-// screen builds text for a terminal. Its methods sanitize their input, because names come from etcd.
+// screen builds text for a terminal. Its methods sanitize their input because names from etcd are untrusted.
 type screen struct{ strings.Builder }
 
 // paragraph writes a prefix followed by wrapped text. Continuation lines are indented to match the prefix.
@@ -47,8 +47,8 @@ func (s *screen) paragraph(prefix, text string) {
 	fmt.Fprintln(s, line)
 }
 
-// field writes one paragraph per text, with the label in front of the first. It writes nothing if there
-// are no texts.
+// field writes each of texts as a paragraph and puts the label in front of the first paragraph. It writes
+// nothing if texts is empty.
 func (s *screen) field(label string, texts ...string) {
 	for _, text := range texts {
 		s.paragraph(fmt.Sprintf("%-*s", labelColumns, label), text)
@@ -58,7 +58,8 @@ func (s *screen) field(label string, texts ...string) {
 
 // table writes rows in aligned columns. It sanitizes the cells in place.
 func (s *screen) table(rows [][]string) {
-	w := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
+	const padding = 2 // spaces between columns
+	w := tabwriter.NewWriter(s, 0, 0, padding, ' ', 0)
 	for _, row := range rows {
 		for i := range row {
 			row[i] = display.Sanitize(row[i], maxCellLength)
@@ -79,13 +80,13 @@ func (s *screen) problem(p problemFacts) {
 	}
 
 	s.paragraph("  Next: ", p.Next)
-	if p.Command != "" { // neither wrapped nor shortened, so that it can be pasted
+	if p.Command != "" { // print the command verbatim so that it can be pasted
 		fmt.Fprintln(s, "  Run: ", p.Command)
 	}
 	s.paragraph("  See:  ", p.Runbook)
 }
 
-// text formats a status for a terminal. Problems come last, so that they stay visible on a small screen.
+// text formats the status for a terminal. Problems come last so that they stay visible on a small screen.
 func (s status) text() string {
 	var out screen
 	out.field("Cluster", s.Cluster+" is "+s.stateText())
@@ -122,7 +123,7 @@ func (s status) stateText() string {
 	}
 }
 
-// sourceText lists the configured endpoints and where they came from, and counts the discovered ones.
+// sourceText lists the configured endpoints, their source, and the number of discovered endpoints.
 func (s status) sourceText() string {
 	var configured []string
 	for _, e := range s.Endpoints {
@@ -173,7 +174,7 @@ func (s status) endpoint(url string) endpointFacts {
 // memberState returns the text for the STATE column. e is the zero value if the member has no endpoint.
 func memberState(m memberFacts, e endpointFacts) string {
 	switch {
-	case m.Name == "":
+	case m.Name == "": // a member gets its name when it first starts
 		return "never started"
 	case e.URL == "":
 		return "unknown"
@@ -198,7 +199,7 @@ func endpointRow(member, state string, e endpointFacts) []string {
 	row := []string{member, cmp.Or(e.URL, "-"), state}
 	s := e.Status
 	if s == nil {
-		return append(row, "-", "-", "-", "-")
+		return append(row, "-", "-", "-", "-") // no version, size, space in use, or quota
 	}
 
 	quota := "unknown"
@@ -259,7 +260,7 @@ func (s status) certificateTexts() []string {
 		return []string{"none found"}
 	}
 
-	first := s.Certificates[0] // sorted by expiry
+	first := s.Certificates[0] // the certificates are sorted by expiration date
 	return []string{fmt.Sprintf("next expiry on %s (%s): %s certificate %s",
 		first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
 }
@@ -328,8 +329,8 @@ func (s status) sizeTexts() []string {
 	return texts
 }
 
-// unexplainedCauses lists what may be taking up space besides live keys. Finding the actual cause
-// requires a snapshot.
+// unexplainedCauses lists what may be taking up space besides live keys, starting with the likeliest cause.
+// Finding the actual cause requires a snapshot.
 func (s status) unexplainedCauses() []string {
 	var likeliest string
 	switch {

@@ -14,17 +14,17 @@ import (
 // maxListedClusters is the maximum number of cluster names in an error message.
 const maxListedClusters = 10
 
-// Target selects the cluster for the status, top and report commands.
+// Target selects the cluster for the status, top, and report commands.
 type Target struct {
 	ConfigFile string
 	Name       string         // value of --cluster, if any
 	Flags      config.Cluster // cluster settings from flags, used if ConfigFile is empty
-	Args       []string       // the --etcd.* flags that the user set, for repeating them in suggested commands
+	Args       []string       // the --etcd.* flags that the user set, which suggested commands repeat
 	Getenv     func(string) string
 }
 
 // find returns the selected clusters and a description of where their endpoints came from. It returns an
-// error if no cluster matches, or if more than limit clusters do.
+// error if no cluster matches or if the number of matches exceeds limit.
 func (t Target) find(limit int) (found []config.Cluster, source string, err error) {
 	var cfg *config.Config
 	if t.ConfigFile != "" {
@@ -67,8 +67,8 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 	return found, source, nil
 }
 
-// completeCommand adds the flags that make an etcd_remediator command select cluster c. Without them, the
-// command might act on a different cluster. It returns "" if there is no command to suggest.
+// completeCommand adds flags to an etcd_remediator command so that it acts on cluster c and not on some
+// other cluster. It returns "" if there is no command to suggest.
 func (t Target) completeCommand(command string, c config.Cluster, source string) string {
 	// With a configuration file, the snapshot command needs a writable store, which the file may not define.
 	mayFail := command == snapshotCommand && t.ConfigFile != ""
@@ -122,7 +122,7 @@ func shellQuote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// firstN returns the first n items, or all of them if there are fewer.
+// firstN returns the first n items, or all items if there are fewer than n.
 func firstN[T any](items []T, n int) []T { return items[:min(len(items), n)] }
 
 // joinFirst joins the first n items and mentions how many more there are.

@@ -12,7 +12,7 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// overdueIntervals is the backup age, in intervals, at which EtcdBackupStale fires by default.
+// overdueIntervals is how many backup intervals may pass before EtcdBackupStale fires by default.
 const overdueIntervals = 2
 
 // checkBackups checks the backups and the restore drill of every configured store.
@@ -37,7 +37,7 @@ func (r *report) checkBackups(exporters []*process) {
 	}
 }
 
-// checkStore checks a store across all nodes. It is normal for only some of the nodes to have files.
+// checkStore checks a store across all nodes. It is normal for some nodes to have no backups.
 func (r *report) checkStore(exporters []*process, store string) {
 	var anyBroken, anyReading bool
 	for _, p := range exporters {
@@ -60,12 +60,12 @@ func (r *report) checkStore(exporters []*process, store string) {
 	}
 }
 
-// checkStoreFiles reports unreadable, invalid and unverifiable files on one node. It returns whether
-// a check failed, and whether the exporter has yet to finish reading the store.
+// checkStoreFiles reports unreadable, invalid, and unverifiable files on one node. isBroken is true if a
+// check failed, and isReading is true if the exporter has not finished reading the store.
 func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading bool) {
 	const advice = "find the file in the exporter's log, and look up the reason in docs/backups.md"
 
-	// equals distinguishes a value of 0 from a missing series.
+	// equals reports whether the store's series has the given value. A missing series does not equal 0.
 	equals := func(name string, value float64) bool {
 		return p.has(name, "store", store) && p.first(name, "store", store).value == value
 	}
@@ -94,8 +94,8 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 	return isBroken, isReading
 }
 
-// checkBackupAge checks the age of the newest valid backup, which was found by exporter p. isReading is
-// true if any exporter is still reading the store, and so may yet find a newer backup.
+// checkBackupAge checks the age of the newest valid backup, which exporter p found. isReading is true if any
+// exporter is still reading the store and might find a newer backup.
 func (r *report) checkBackupAge(p *process, store string, age time.Duration, isReading bool) {
 	interval := time.Duration(p.first("etcdops_backup_interval_seconds", "store", store).value) * time.Second
 	text := fmt.Sprintf("the newest valid file in store %s is %s old", store, display.Duration(age))
@@ -138,8 +138,8 @@ func (r *report) checkDrill(exporters []*process, store string) {
 	}
 }
 
-// newest returns the exporter that reports the latest value of a timestamp metric for a store, and
-// that value. It returns nil if no exporter reports the metric.
+// newest finds the latest value of the named timestamp metric for a store. It returns the exporter that
+// reports the value, along with the value itself, or nil if no exporter reports the metric.
 func newest(exporters []*process, name, store string) (*process, float64) {
 	timestamp := func(p *process) float64 { return p.first(name, "store", store).value }
 

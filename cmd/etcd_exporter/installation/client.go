@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// requestTimeout leaves room for scraping an unresponsive cluster, which takes 5s by default.
+	// requestTimeout allows enough time to scrape an unresponsive cluster, which takes 5s by default.
 	requestTimeout = 15 * time.Second
 	// maxResponseSize is the maximum size of a response body in bytes.
 	maxResponseSize = 64 << 20
@@ -42,7 +42,8 @@ type client struct {
 	password string
 }
 
-// newClient returns a client that trusts the certificates in caFile, or the system's if caFile is empty.
+// newClient returns a client that trusts the certificates in caFile. If caFile is empty, the client trusts
+// the system's CA certificates.
 func newClient(caFile string) (client, error) {
 	if caFile == "" {
 		return client{}, nil
@@ -60,8 +61,8 @@ func newClient(caFile string) (client, error) {
 	return client{roots: roots}, nil
 }
 
-// exporterClient returns a client that uses the files ca.crt, username and password in dir. Each file
-// is optional.
+// exporterClient returns a client that uses the files ca.crt, username, and password in dir. Each file is
+// optional.
 func exporterClient(dir string) (client, error) {
 	if dir == "" {
 		return client{}, nil
@@ -94,8 +95,8 @@ func (e statusError) Error() string {
 	return fmt.Sprintf("status %d: %s", e.code, cmp.Or(e.body, http.StatusText(e.code)))
 }
 
-// isRejected reports whether the server rejected the password, or the client rejected the server's
-// certificate.
+// isRejected reports whether err means that the server rejected the password or that the client rejected the
+// server's certificate.
 func isRejected(err error) bool {
 	if status, ok := errors.AsType[statusError](err); ok {
 		return status.code == http.StatusUnauthorized
@@ -123,8 +124,9 @@ func shortError(err error) string {
 	return err.Error()
 }
 
-// httpClient returns an HTTP client that uses no proxy and follows no redirects. If address is valid,
-// the client connects to it instead of the URL's host, but still verifies the certificate for that host.
+// httpClient returns an HTTP client that uses no proxy and follows no redirects. If address is valid, the
+// client connects to that address instead of the URL's host but still verifies the certificate against the
+// host.
 func (c client) httpClient(address netip.Addr) *http.Client {
 	dial := func(ctx context.Context, network, hostPort string) (net.Conn, error) {
 		if address.IsValid() {
@@ -144,8 +146,8 @@ func (c client) httpClient(address netip.Addr) *http.Client {
 	}
 }
 
-// get returns the response body and the server's time from the Date header, or the local time if there is
-// no such header. If address is valid, get connects to that address instead of the URL's host.
+// get returns the response body and the server's time, taken from the Date header. Without that header, get
+// returns the local time. If address is valid, get connects to that address instead of the URL's host.
 func (c client) get(ctx context.Context, u *url.URL, address netip.Addr) (body string, now time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -188,7 +190,7 @@ func (c client) getJSON(ctx context.Context, u *url.URL, address netip.Addr, int
 	return json.Unmarshal([]byte(body), into)
 }
 
-// process is an exporter or a remediator at one address of a Service.
+// process is an exporter or a remediator that listens on one of a Service's addresses.
 type process struct {
 	metrics // from /metrics
 
@@ -254,7 +256,8 @@ type sample struct {
 	value  float64
 }
 
-// all returns the series of a metric that match the labels, given as alternating names and values.
+// all returns the named metric's series that have the given labels, which are passed as alternating names
+// and values.
 func (m metrics) all(name string, labels ...string) (found []sample) {
 	for _, series := range m.families[name].GetMetric() {
 		s := sample{
@@ -293,7 +296,8 @@ func (m metrics) first(name string, labels ...string) sample {
 // has reports whether any series matches.
 func (m metrics) has(name string, labels ...string) bool { return len(m.all(name, labels...)) > 0 }
 
-// age returns the time since a Unix timestamp, according to the server's clock. It is never negative.
+// age returns the time elapsed since a Unix timestamp according to the server's clock. The result is never
+// negative.
 func (m metrics) age(seconds float64) time.Duration {
 	return max(0, m.now.Sub(time.Unix(int64(seconds), 0)))
 }

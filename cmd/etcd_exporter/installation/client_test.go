@@ -14,8 +14,9 @@ import (
 	"testing"
 )
 
-// TestHeadlessService checks that every address of a Service is queried, and that the certificate is
-// verified for the Service's name. The end-to-end tests cannot resolve one name to several addresses.
+// TestHeadlessService checks that every address of a Service is queried and that the certificate is verified
+// against the Service's name. The end-to-end tests cannot cover this, because they cannot resolve one name
+// to several addresses.
 func TestHeadlessService(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "up 1")
@@ -23,7 +24,7 @@ func TestHeadlessService(t *testing.T) {
 	defer server.Close()
 
 	c := client{roots: x509.NewCertPool()}
-	c.roots.AddCert(server.Certificate()) // for example.com
+	c.roots.AddCert(server.Certificate()) // httptest's certificate is valid for example.com
 	_, port, _ := net.SplitHostPort(server.Listener.Addr().String())
 	resolve := func(context.Context, string, string) ([]netip.Addr, error) {
 		return []netip.Addr{netip.MustParseAddr("::ffff:127.0.0.1"), netip.MustParseAddr("::1")}, nil
@@ -36,7 +37,7 @@ func TestHeadlessService(t *testing.T) {
 		}
 
 		for _, p := range all {
-			listens := p.name() == "127.0.0.1"
+			listens := p.name() == "127.0.0.1" // nothing is listening at ::1
 			if wantMetrics := listens && isTrusted; p.has("up") != wantMetrics {
 				t.Errorf("%s at %s: got error %v, want metrics: %t", host, p.name(), p.err, wantMetrics)
 			}

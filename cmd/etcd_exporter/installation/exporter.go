@@ -23,16 +23,16 @@ const (
 	collectorSuccess = "etcdops_exporter_collector_success"
 	configValid      = "etcdops_exporter_cluster_config_valid"
 
-	// maxScrapeAge is Prometheus's lookback delta. Rules no longer see the series of an exporter that
-	// has not been scraped for this long.
+	// maxScrapeAge is Prometheus's default lookback delta. Once an exporter has gone this long without a
+	// scrape, rules no longer see its series.
 	maxScrapeAge = 5 * time.Minute
 
 	adviceCheckLog  = "check the exporter's log for the error"
 	adviceCheckPort = "check which process is using this port on the node"
 )
 
-// checkExporters checks all exporters. Exporters that serve a cluster at /metrics are assumed to monitor
-// the same cluster, each from its own node. The others are fleet shards.
+// checkExporters checks all exporters. Exporters that serve a cluster at /metrics are assumed to monitor the
+// same cluster, each from its own node. All other exporters are treated as fleet shards.
 func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	var all, onNodes, shards []*process
 	for _, service := range o.Exporters {
@@ -82,7 +82,7 @@ func servesSingleCluster(p *process, metricsOnly bool) bool {
 		return true
 	}
 
-	// Like a shard, a metrics-only exporter has no collector metrics at /metrics. It can be recognized by its
+	// Like a shard, a metrics-only exporter has no collector metrics at /metrics. What sets it apart is its
 	// single cluster, which is configured with flags and therefore named "default".
 	return metricsOnly && len(p.all(configValid)) == 1 && p.has(configValid, "name", "default")
 }
@@ -92,20 +92,20 @@ func (r *report) checkScrapes(p *process) {
 	const advice = "with prometheus-operator, set operator.labels to the labels that your Prometheus selects; " +
 		"without it, add the scrape configuration that helm get notes prints"
 
-	last := p.first("etcdops_exporter_last_scrape_timestamp_seconds").value
+	lastScrape := p.first("etcdops_exporter_last_scrape_timestamp_seconds").value
 	switch {
-	case last == 0:
+	case lastScrape == 0:
 		r.add(failed, "scrapes", "Prometheus has not scraped the exporter since it started", advice, p.name())
-	case p.age(last) > maxScrapeAge:
-		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Duration(p.age(last))+" ago",
+	case p.age(lastScrape) > maxScrapeAge:
+		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Duration(p.age(lastScrape))+" ago",
 			"check the Targets page in Prometheus", p.name())
 	default:
 		r.add(ok, "scrapes", "Prometheus is scraping the exporter", "", p.name())
 	}
 }
 
-// checkNativeMetrics reads etcd's own metrics through an exporter. With exporter_per_member, /sd/native
-// lists only the member on the exporter's node.
+// checkNativeMetrics checks that an exporter forwards etcd's own metrics. With exporter_per_member,
+// /sd/native lists only the member on the exporter's node.
 func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 	const advice = "check that the member is running and serves /metrics at that URL"
 
@@ -132,9 +132,11 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 	}
 }
 
-// checkCluster checks what a cluster's exporters monitor collectively.
+// checkCluster checks that each of a cluster's exporters reaches every member and has no failing collectors.
+// It also checks the disks, keys, certificates, and backups, each of which needs to be monitored by only one
+// exporter.
 func (r *report) checkCluster(exporters []*process) {
-	// Use separate loops, so that the report is grouped by subject.
+	// Separate loops keep the report grouped by subject.
 	for _, p := range exporters {
 		r.checkMembers(p.metrics, p.name())
 	}
@@ -148,7 +150,8 @@ func (r *report) checkCluster(exporters []*process) {
 	r.checkBackups(exporters)
 }
 
-// checkMembers checks that an exporter can reach every member.
+// checkMembers checks that the exporter that served m can reach every member. where is the name to show in
+// the report.
 func (r *report) checkMembers(m metrics, where string) {
 	endpoints := m.all("etcdops_endpoint_up")
 	unmonitored := int(m.first("etcdops_cluster_members_unmonitored").value)
@@ -199,7 +202,7 @@ func (r *report) checkCollectors(m metrics, where string) {
 	r.add(ok, "collectors", "none are failing", "", where)
 }
 
-// checkDisks checks that some exporter monitors the free disk space of each member.
+// checkDisks checks that each member's free disk space is monitored by at least one exporter.
 func (r *report) checkDisks(exporters []*process) {
 	// These maps are keyed by member ID.
 	names := map[string]string{}
@@ -235,7 +238,7 @@ func (r *report) checkDisks(exporters []*process) {
 	}
 }
 
-// checkKeys checks that some exporter counts the keys.
+// checkKeys checks that at least one exporter counts the keys.
 func (r *report) checkKeys(exporters []*process) {
 	var enabled, counted bool
 	for _, p := range exporters {
@@ -298,11 +301,11 @@ func (r *report) checkCertificates(exporters []*process) {
 	}
 }
 
-// checkShard checks the clusters of a fleet shard. It lists only the clusters that have problems.
+// checkShard checks a fleet shard's clusters. It names only the clusters that have problems.
 func (r *report) checkShard(ctx context.Context, shard *process) {
 	const (
-		maxConcurrent = 16
-		maxDetailed   = 10 // further clusters with problems are listed by name only
+		maxConcurrent = 16 // requests to /probe
+		maxDetailed   = 10 // any additional clusters with problems are listed by name only
 	)
 
 	clusters := shard.all(configValid)
@@ -326,7 +329,7 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 		}
 		withProblems++
 
-		// Among problems, the lowest outcome is the most severe.
+		// With ok removed, the lowest outcome is the most severe.
 		worst := slices.MinFunc(problems, func(a, b finding) int { return cmp.Compare(a.outcome, b.outcome) })
 		name := clusters[i].labels["name"]
 		if withProblems <= maxDetailed {
@@ -346,7 +349,8 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 	}
 }
 
-// checkFleetCluster checks one cluster of a fleet through /probe.
+// checkFleetCluster checks one of a shard's clusters through /probe. isValid tells whether the cluster's
+// configuration is valid.
 func (r *report) checkFleetCluster(ctx context.Context, shard *process, name string, isValid bool) {
 	if !isValid {
 		r.add(failed, "configuration", "invalid", adviceCheckLog)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package installation implements the check-installation command, which helm test runs. It reports
-// whether an installation works and what it does not monitor. It only sends GET requests to the
-// exporters, the remediators and Prometheus.
+// Package installation implements the check-installation command, which helm test runs. The command reports
+// whether an installation works and what the installation does not monitor. It sends nothing but GET
+// requests to the exporters, the remediators, and Prometheus.
 package installation
 
 import (
@@ -24,8 +24,8 @@ import (
 // Options holds the flags of the check-installation command.
 type Options struct {
 	Exporters    []*url.URL    // exporters of one cluster, and any fleet shards
-	Credentials  string        // directory with the ca.crt, username and password for the exporters
-	MetricsOnly  bool          // whether the cluster's exporters only serve /native
+	Credentials  string        // directory with the exporters' ca.crt, username, and password files
+	MetricsOnly  bool          // whether the cluster's exporters serve only /native
 	Remediator   *url.URL      // nil if the remediator is not installed
 	RemediatorCA string        // CA file for the remediators; empty for the system's CA certificates
 	Nodes        []netip.Addr  // nodes that Prometheus and Alertmanager are configured to reach
@@ -33,11 +33,11 @@ type Options struct {
 	Wait         time.Duration // how long to keep retrying
 }
 
-// retryInterval is the pause between two rounds of checks.
+// retryInterval is the pause between rounds of checks.
 const retryInterval = 3 * time.Second
 
-// Check repeats all checks until none is failing or pending, or until o.Wait has passed, and prints
-// the last results. passed is true if no check failed. An error means that no results could be printed.
+// Check repeats all checks until none is failing or pending, or until o.Wait has elapsed, and then prints
+// the latest results. passed is true if no check failed. An error means that no results could be printed.
 func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err error) {
 	exporters, err := exporterClient(o.Credentials)
 	if err != nil {
@@ -78,7 +78,7 @@ const (
 	failed
 	notWatched // nothing is broken, but something is not monitored or remediated
 	unknown
-	pending // unknown, but expected to be known soon
+	pending // unknown for now, but a retry may give a result
 )
 
 func (o outcome) String() string {
@@ -97,7 +97,7 @@ type finding struct {
 	subject string
 	text    string
 	advice  string   // suggested next step, if any
-	where   []string // the processes or members that it applies to
+	where   []string // the processes or members that the finding applies to
 }
 
 // report is the result of one round of checks.
@@ -106,7 +106,8 @@ type report []finding
 // add adds a finding, or merges it with an identical finding about another process.
 func (r *report) add(result outcome, subject, text, advice string, where ...string) {
 	for i, f := range *r {
-		if f.outcome == result && f.subject == subject && f.text == text && f.advice == advice {
+		isIdentical := f.outcome == result && f.subject == subject && f.text == text && f.advice == advice
+		if isIdentical {
 			(*r)[i].where = slices.Concat(f.where, where)
 			return
 		}
@@ -151,7 +152,8 @@ func (r *report) print(w io.Writer) error {
 }
 
 // checkService reads /metrics from every address of a Service and reports which addresses respond. It
-// returns all processes, including those that failed. subject is "exporter" or "remediator".
+// returns one process per address, including those that did not respond. subject is "exporter" or
+// "remediator".
 func (r *report) checkService(ctx context.Context, subject string, service *url.URL, c client) []*process {
 	checkPods := "check the pods and their logs: kubectl get pods -A -o wide -l app.kubernetes.io/name=etcd-" + subject
 
@@ -174,7 +176,7 @@ func (r *report) checkService(ctx context.Context, subject string, service *url.
 	return all
 }
 
-// checkNodes reports the nodes on which none of the processes is running.
+// checkNodes reports each node that is not running one of the given processes.
 func (r *report) checkNodes(subject string, nodes []netip.Addr, all []*process) {
 	for _, node := range nodes {
 		if !slices.ContainsFunc(all, func(p *process) bool { return p.address == node }) {

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// maxAwaitedIntervalSeconds is the longest evaluation interval for which the check waits for a rule's first
-// evaluation. Rules in slower groups might not be evaluated before --wait expires.
+// The check waits for a rule's first evaluation only if the rule group's interval is at most
+// maxAwaitedIntervalSeconds. Rules in slower groups might not be evaluated before --wait expires.
 const maxAwaitedIntervalSeconds = 60
 
 // ruleGroup is a rule group as returned by the Prometheus API at /api/v1/rules.
@@ -19,7 +19,7 @@ type ruleGroup struct {
 	Interval float64 `json:"interval"` // seconds
 	Rules    []struct {
 		Name      string `json:"name"`
-		Health    string `json:"health"` // ok, err, or unknown before the first evaluation
+		Health    string `json:"health"` // "ok" or "err"; "unknown" before the first evaluation
 		LastError string `json:"lastError"`
 	} `json:"rules"`
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// maxHeartbeatAge is twice the repeat_interval of the Alertmanager route, as in EtcdRemediatorUnreachable.
+// maxHeartbeatAge matches EtcdRemediatorUnreachable. It is twice the Alertmanager route's repeat_interval.
 const maxHeartbeatAge = 20 * time.Minute
 
 // checkRemediators checks that the remediators are running, able to act, and receiving alerts.
@@ -42,7 +42,7 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 		}
 	}
 
-	// Run one check at a time on all remediators, so that the report is grouped by subject.
+	// Run each check on all remediators before starting the next so that the report is grouped by subject.
 	for _, check := range []func(*process){r.checkMode, r.checkPolicies, r.checkHeartbeat} {
 		for _, p := range running {
 			check(p)
@@ -95,25 +95,26 @@ func (r *report) checkPolicies(p *process) {
 	}
 }
 
-// checkHeartbeat checks that alerts travel from Prometheus through Alertmanager to a remediator. After
-// a restart, the remediator has no heartbeat until Alertmanager's repeat_interval has passed.
+// checkHeartbeat checks that alerts travel from Prometheus through Alertmanager to a remediator. After a
+// restart, the remediator may not receive a heartbeat until Alertmanager's repeat_interval has elapsed.
 func (r *report) checkHeartbeat(p *process) {
 	const advice = "check that EtcdRemediationHeartbeat is firing and that Alertmanager has the route; " +
 		"with prometheus-operator, Alertmanager must select the AlertmanagerConfig without adding a namespace matcher"
 
-	last := p.first("etcdops_remediation_heartbeat_timestamp_seconds").value
+	lastHeartbeat := p.first("etcdops_remediation_heartbeat_timestamp_seconds").value
 	started := p.first("process_start_time_seconds").value
 	requests := func(code string) float64 {
 		return p.first("etcdops_remediation_webhook_requests_total", "code", code).value
 	}
-	rejected := requests("401") + requests("403")
+	allRejected := requests("200") == 0 && requests("401")+requests("403") > 0
 
 	switch {
-	case last > 0 && p.age(last) <= maxHeartbeatAge:
+	case lastHeartbeat > 0 && p.age(lastHeartbeat) <= maxHeartbeatAge:
 		r.add(ok, "heartbeat", "alerts are arriving from Prometheus through Alertmanager", "", p.name())
-	case last > 0:
-		r.add(failed, "heartbeat", "the last heartbeat arrived "+display.Duration(p.age(last))+" ago", advice, p.name())
-	case requests("200") == 0 && rejected > 0:
+	case lastHeartbeat > 0:
+		r.add(failed, "heartbeat", "the last heartbeat arrived "+display.Duration(p.age(lastHeartbeat))+" ago",
+			advice, p.name())
+	case allRejected:
 		r.add(failed, "heartbeat", "all notifications were rejected because of invalid credentials",
 			"give Alertmanager the token from the bearer key of the remediator's Secret", p.name())
 	case started > 0 && p.age(started) > maxHeartbeatAge:

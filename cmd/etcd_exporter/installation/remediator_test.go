@@ -3,6 +3,7 @@
 package installation
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -11,10 +12,14 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// TestLongSilence covers the cases that would take too long in an end-to-end test. The server's Unix
-// time is 10000.
+// TestLongSilence covers missing heartbeats and scrapes, which would take too long to test end to end.
 func TestLongSilence(t *testing.T) {
 	const heartbeat = "etcdops_remediation_heartbeat_timestamp_seconds"
+
+	now := time.Unix(10000, 0)
+	ago := func(d time.Duration) string {
+		return strconv.FormatInt(now.Add(-d).Unix(), 10)
+	}
 
 	tests := []struct {
 		name   string
@@ -25,7 +30,7 @@ func TestLongSilence(t *testing.T) {
 		{
 			name:   "no heartbeat yet after a recent restart",
 			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": "9300"},
+			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": ago(11 * time.Minute)},
 			want:   pending,
 		},
 		{
@@ -37,25 +42,25 @@ func TestLongSilence(t *testing.T) {
 		{
 			name:   "never notified",
 			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": "8700"},
+			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": ago(21 * time.Minute)},
 			want:   failed,
 		},
 		{
-			name:   "last heartbeat was one repeat interval ago",
+			name:   "last heartbeat was just over one repeat interval ago",
 			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "9300"},
+			gauges: map[string]string{heartbeat: ago(11 * time.Minute)},
 			want:   ok,
 		},
 		{
 			name:   "no longer notified",
 			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "8700"},
+			gauges: map[string]string{heartbeat: ago(21 * time.Minute)},
 			want:   failed,
 		},
 		{
 			name:   "no longer scraped",
 			check:  (*report).checkScrapes,
-			gauges: map[string]string{"etcdops_exporter_last_scrape_timestamp_seconds": "9600"},
+			gauges: map[string]string{"etcdops_exporter_last_scrape_timestamp_seconds": ago(6 * time.Minute)},
 			want:   failed,
 		},
 	}
@@ -73,7 +78,7 @@ func TestLongSilence(t *testing.T) {
 		}
 
 		var r report
-		test.check(&r, &process{metrics: metrics{families: families, now: time.Unix(10000, 0)}})
+		test.check(&r, &process{metrics: metrics{families: families, now: now}})
 		if len(r) != 1 || r[0].outcome != test.want {
 			t.Errorf("%s: got %+v, want one finding that is %s", test.name, r, test.want)
 		}

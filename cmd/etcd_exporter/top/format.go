@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/internal/writes"
 )
 
-// formatSummary formats a summary as tables. The result contains only printable ASCII and newlines,
-// although keys and errors can contain any bytes.
+// formatSummary formats a summary as tables. The result contains only printable ASCII and newlines, even
+// though keys and errors can contain arbitrary bytes.
 func formatSummary(s writes.Summary) string {
 	var out strings.Builder
 	seconds := max(s.Seconds, 0.001) // avoid dividing by zero
@@ -29,7 +29,8 @@ func formatSummary(s writes.Summary) string {
 	)
 	fmt.Fprintf(&out, "watching %s, received %s\n", escape(s.Endpoint), display.Size(s.ReceivedBytes))
 
-	tables := tabwriter.NewWriter(&out, 10, 0, 2, ' ', tabwriter.AlignRight)
+	const minColumnWidth, padding = 10, 2
+	tables := tabwriter.NewWriter(&out, minColumnWidth, 0, padding, ' ', tabwriter.AlignRight)
 	for _, table := range s.Tables {
 		if len(table.Rows) > 0 {
 			writeTable(tables, table, seconds)
@@ -74,7 +75,7 @@ func writeTable(w io.Writer, table writes.Table, seconds float64) {
 }
 
 // escape replaces everything except printable ASCII with Go escape sequences. Unlike display.Printable, it
-// keeps binary keys distinguishable and makes every byte one column wide, which frame relies on.
+// keeps binary keys distinguishable. Each byte of the result is one column wide, as frame requires.
 func escape(s string) string {
 	quoted := strconv.QuoteToASCII(s)
 	escaped := quoted[1 : len(quoted)-1]          // remove the surrounding quotes

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package top implements the top command, which shows the most frequently written keys in an etcd
-// cluster. The counting is implemented in package writes.
+// Package top implements the top command, which shows the most frequently written keys in an etcd cluster.
+// Package writes does the counting.
 package top
 
 import (
@@ -16,14 +16,14 @@ import (
 	"github.com/etcdops/etcdops/internal/writes"
 )
 
-// Options holds the flags of the command.
+// Options holds the top command's flags.
 type Options struct {
 	Prefix string        // watch only the keys with this prefix
 	For    time.Duration // how long to watch
 	Rows   int           // maximum number of rows per table
 	Output string        // "text" or "json"
 
-	// TerminalSize returns the size of the terminal. It is nil if the output is not a terminal, in
+	// TerminalSize returns the terminal's size. TerminalSize is nil if the output is not a terminal, in
 	// which case only the final tables are printed.
 	TerminalSize func() (columns, lines int)
 }
@@ -35,8 +35,9 @@ type watcher interface {
 	Summary(maxRows int) writes.Summary
 }
 
-// Run watches the cluster until opts.For has passed or ctx is canceled, and prints the result. It returns
-// an error if the watch cannot be started, is denied by etcd, or is disconnected when the time is up.
+// Run watches the cluster until opts.For has elapsed or ctx is canceled, and then prints the result. It
+// returns an error if the watch cannot be started, is denied by etcd, or is disconnected when opts.For
+// elapses.
 func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
 	w, err := writes.Watch(ctx, cluster, opts.Prefix, opts.For)
 	if err != nil {
@@ -67,8 +68,8 @@ func show(w watcher, opts Options, out io.Writer) error {
 	return errors.Join(watchErr, err)
 }
 
-// ANSI escape sequences. The live view uses the alternate screen, so that the previous contents of the
-// terminal are restored afterward.
+// ANSI escape sequences. The live view uses the alternate screen so that the terminal's previous contents
+// are restored afterward.
 const (
 	alternateScreen = "\x1b[?1049h"
 	normalScreen    = "\x1b[?1049l"
@@ -77,14 +78,14 @@ const (
 	clearBelow      = "\x1b[J"
 )
 
-// The live view shortens each table to a share of the terminal's height, so that several tables are visible.
+// The live view limits each table to a fraction of the terminal's height so that several tables are visible.
 const (
 	tablesPerScreen = 8
 	minLiveRows     = 5
 )
 
-// showLive redraws the tables every second until the watch stops. It ignores write errors, because
-// printing the final tables will report them.
+// showLive redraws the tables every second until the watch stops. It ignores write errors, which show
+// reports when it prints the final tables.
 func showLive(w watcher, opts Options, out io.Writer) {
 	_, _ = io.WriteString(out, alternateScreen)
 	defer func() { _, _ = io.WriteString(out, normalScreen) }()
@@ -106,8 +107,8 @@ func showLive(w watcher, opts Options, out io.Writer) {
 	}
 }
 
-// frame crops ASCII text to the size of the terminal, and adds the sequences that overwrite the
-// previous frame.
+// frame crops ASCII text to the terminal's size and adds the escape sequences that overwrite the previous
+// frame.
 func frame(text string, columns, height int) string {
 	lines := strings.Split(text, "\n")
 	maxLines := max(height-1, 1) // leave the bottom line free

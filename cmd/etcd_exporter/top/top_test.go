@@ -13,7 +13,7 @@ import (
 	"github.com/etcdops/etcdops/internal/writes"
 )
 
-// fakeWatcher always returns the same summary, and stops after 30 seconds.
+// fakeWatcher always returns the same summary and stops after 30 seconds.
 type fakeWatcher struct {
 	summary writes.Summary
 	err     error
@@ -47,12 +47,14 @@ func summaryOf(keys ...string) writes.Summary {
 
 func isUnprintable(r rune) bool { return r < ' ' || r > '~' }
 
-// TestTerminal verifies that keys cannot send escape sequences to the terminal, and that the live view
-// fits the terminal.
+// TestTerminal verifies that key names cannot inject escape sequences and that the live view fits the
+// terminal.
 func TestTerminal(t *testing.T) {
 	const (
 		columns = 60
 		height  = 6
+
+		// hostile has escape sequences, a right-to-left override, invalid UTF-8, a wide character, and a newline.
 		hostile = "\x1b[2J\x1b]0;title\a\u202e\xff\u4e2d\n"
 	)
 

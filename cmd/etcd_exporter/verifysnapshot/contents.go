@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-// writeContents prints what takes up space in one snapshot, or what changed between two.
+// writeContents prints what takes up space in a single snapshot or what changed between two snapshots.
 func writeContents(out io.Writer, results []Result) error {
 	for _, r := range results {
 		if r.contents == nil {
@@ -76,7 +76,8 @@ func writeDifference(out io.Writer, older, newer Result) error {
 
 // writeTables prints the largest rows of each table. formatSize formats a number of bytes.
 func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) error {
-	w := tabwriter.NewWriter(out, 10, 0, 2, ' ', tabwriter.AlignRight)
+	const minColumnWidth, padding = 10, 2
+	w := tabwriter.NewWriter(out, minColumnWidth, 0, padding, ' ', tabwriter.AlignRight)
 	for _, t := range u.Tables(maxRows) {
 		if len(t.Rows) == 0 {
 			continue
@@ -91,8 +92,8 @@ func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) e
 	return w.Flush()
 }
 
-// changedBuckets returns the sorted names of the buckets, other than the key bucket, whose size differs
-// from their size in older. If older is nil, these are the buckets that occupy any pages.
+// changedBuckets returns the sorted names of the buckets whose size differs between older and buckets. It
+// skips the key bucket. If older is nil, the result is every other bucket that occupies at least one page.
 func changedBuckets(buckets, older map[string]backup.Bucket) []string {
 	names := slices.Sorted(maps.Keys(buckets))
 	return slices.DeleteFunc(names, func(name string) bool {

@@ -26,14 +26,14 @@ import (
 // maxRows is the maximum number of rows per table.
 const maxRows = 10
 
-// Longer texts are truncated in the text output.
+// The text output truncates anything that exceeds these lengths.
 const (
 	maxTextLength         = 300 // paths and errors
 	maxNameLength         = 200 // names from a snapshot
 	maxProgressNameLength = 60  // the file name in the progress line
 )
 
-// progressInterval is the minimum time between two updates of the progress line.
+// progressInterval is the minimum time between updates to the progress line.
 const progressInterval = 100 * time.Millisecond
 
 // eraseLine moves a terminal's cursor to the start of the line and clears the line.
@@ -61,7 +61,7 @@ type Result struct {
 
 	Reason   string    `json:"reason"`  // why the file is not valid
 	Problem  string    `json:"problem"` // the error message for Reason
-	Unknown  bool      `json:"unknown"` // the file could not be verified, but may be valid
+	Unknown  bool      `json:"unknown"` // the file could not be verified but may be valid
 	Warnings []Warning `json:"warnings"`
 
 	contents *backup.Contents
@@ -87,9 +87,9 @@ func (r Result) verdict() string {
 	}
 }
 
-// Run verifies the files, prints the results as text or JSON, and reports whether all files are valid.
-// If contents is set, the text output also shows what takes up space. If terminal is not nil, Run shows
-// its progress there.
+// Run verifies the files, prints the results as text or JSON, and reports whether all files are valid. If
+// contents is set, the text output also shows what takes up space. If terminal is not nil, Run writes a
+// progress line to it.
 func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (bool, error) {
 	if contents && len(files) > 2 {
 		return false, errors.New("--contents takes one snapshot, or two to compare")
@@ -134,7 +134,7 @@ func writeResults(out io.Writer, results []Result) error {
 			keys = strconv.FormatInt(r.Keys, 10)
 		}
 
-		size := display.Size(max(r.SnapshotBytes, r.SizeBytes))
+		size := display.Size(max(r.SnapshotBytes, r.SizeBytes)) // SnapshotBytes is 0 if unknown
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n",
 			display.Sanitize(r.File, maxTextLength), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
 	}
@@ -150,9 +150,9 @@ func writeResults(out io.Writer, results []Result) error {
 	return nil
 }
 
-// verify verifies one file. If terminal is not nil, verify shows its progress there.
+// verify verifies one file. If terminal is not nil, verify writes a progress line to it.
 func verify(ctx context.Context, name string, terminal io.Writer) Result {
-	var size int64
+	var size int64 // stays 0 if Stat fails; VerifyFile reports the error
 	if info, err := os.Stat(name); err == nil {
 		size = info.Size()
 	}

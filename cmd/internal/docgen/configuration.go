@@ -17,10 +17,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// maxExampleLength limits the examples in table cells. Longer values appear only in the full example.
+// maxExampleLength limits the length of an example in a table cell. Longer values appear only in the full
+// example.
 const maxExampleLength = 250
 
-// typeNames maps Go types to the names that the page uses for them.
+// typeNames maps Go types to the type names shown in the documentation.
 var typeNames = map[string]string{
 	"string":                      "string",
 	"bool":                        "boolean",
@@ -59,8 +60,8 @@ type field struct {
 	Help    string
 }
 
-// readConfiguration builds the reference from the comments and struct tags in dir, which is the source
-// directory of package config.
+// readConfiguration builds the configuration file reference from the comments and struct tags in dir, the
+// source directory of package config.
 func readConfiguration(dir string) (*configuration, error) {
 	structs, err := parseStructs(dir)
 	if err != nil {
@@ -82,7 +83,7 @@ func readConfiguration(dir string) (*configuration, error) {
 	return c, nil
 }
 
-// parseStructs returns the struct types that are declared in dir, by name.
+// parseStructs returns the struct types declared in dir, keyed by name.
 func parseStructs(dir string) (map[string]*ast.StructType, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
@@ -118,7 +119,7 @@ func (c *configuration) collectExamples(node *yaml.Node, path string) {
 		return
 	}
 
-	// The content of a mapping alternates between keys and values.
+	// A mapping node's Content alternates between keys and values.
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		fieldPath := joinPath(path, node.Content[i].Value)
 		value := node.Content[i+1]
@@ -154,7 +155,7 @@ func (c *configuration) describe(typeName, path string) []section {
 		row.Example = c.examples[fieldPath]
 
 		goType := types.ExprString(f.Type)
-		element := strings.TrimLeft(goType, "[]*") // T for T, *T and []T
+		element := strings.TrimLeft(goType, "[]*") // T for T, *T, and []T
 		if c.structs[element] != nil {
 			row.Type = "mapping"
 			if strings.HasPrefix(goType, "[]") {

@@ -49,7 +49,8 @@ func run(args []string) error {
 	return nil
 }
 
-// render returns the generated pages by file name. configDir is the source directory of package config.
+// render returns the generated pages, keyed by file name. configDir is the source directory of package
+// config.
 func render(configDir string) (map[string]string, error) {
 	templates, err := template.ParseFS(templateFiles, "*.tmpl")
 	if err != nil {

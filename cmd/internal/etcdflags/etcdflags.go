@@ -13,7 +13,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Add declares the flags by calling flag for each of them. Parsing stores their values in c.
+// Add declares each --etcd.* flag by calling the flag function. The parsed values are stored in c.
 // --etcd.endpoints has no default, and --etcd.discover defaults to the current value of c.Discover.
 func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 	discoverDefault := "off"
@@ -54,7 +54,7 @@ type endpointList []string
 func (l *endpointList) Set(text string) error {
 	*l = config.AppendEndpoints(*l, text)
 
-	// An unset shell variable must not silently select the default cluster.
+	// Reject an empty value so that an unset shell variable cannot silently select the default cluster.
 	if len(*l) == 0 {
 		return errors.New("--etcd.endpoints is empty")
 	}
