@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package agree checks that the metrics, the alerts, the status page and the remediator's guards
+// Package agree checks that the metrics, the alerts, the status page, and the remediator's guards
 // reach the same conclusions from the same observation of a cluster.
 package agree
 
@@ -34,7 +34,7 @@ import (
 
 var root = filepath.Join("..", "..")
 
-// alerts lists the alerts that a single observation can decide.
+// alerts lists the alerts whose state can be determined from a single observation.
 var alerts = []string{
 	"EtcdAlarmNoSpace",
 	"EtcdDataInconsistent",
@@ -48,7 +48,7 @@ var alerts = []string{
 // change modifies the observation of a healthy cluster with three members.
 type change func(*etcd.Observation)
 
-// fail makes the endpoints with these indexes fail.
+// fail returns a change that makes the endpoints at the given indexes fail.
 func fail(reason etcd.Reason, endpoints ...int) change {
 	return func(o *etcd.Observation) {
 		for _, i := range endpoints {
@@ -57,7 +57,7 @@ func fail(reason etcd.Reason, endpoints ...int) change {
 	}
 }
 
-// withoutQuorum is what the survivors report when most members are down.
+// withoutQuorum makes the surviving endpoints report what they would when most members are down.
 func withoutQuorum(o *etcd.Observation) {
 	for i := range o.Endpoints {
 		if o.Endpoints[i].Up() {
@@ -74,7 +74,7 @@ func both(first, second change) change {
 	}
 }
 
-// onlyEndpoints keeps only the endpoints with these indexes.
+// onlyEndpoints returns a change that keeps only the endpoints at the given indexes.
 func onlyEndpoints(endpoints ...int) change {
 	return func(o *etcd.Observation) {
 		var kept []etcd.EndpointState
@@ -85,15 +85,15 @@ func onlyEndpoints(endpoints ...int) change {
 	}
 }
 
-// scenario is a state of a cluster, along with the expected conclusions.
+// scenario describes the state of a cluster and the expected conclusions.
 type scenario struct {
 	name      string
 	exporters []change // what each exporter observes
 	fresh     bool     // the exporter has never seen a member list
-	quorum    string   // yes, lost or unknown
+	quorum    string   // yes, lost, or unknown
 	tolerance string   // empty if unknown
 	alerts    string   // names of the firing alerts, sorted and separated by spaces
-	quietPage bool     // the status page of one exporter may lack the information that the alerts have
+	quietPage bool     // the status page may show no problem because it knows less than the alerts do
 	safe      bool     // the remediator may act on the cluster
 }
 
@@ -281,7 +281,8 @@ func TestAgree(t *testing.T) {
 	}
 }
 
-// observe returns a changed observation. Unless fresh is set, the member list from before the change is known.
+// observe applies a change to the observation of a healthy cluster. Unless fresh is set, the exporter
+// remembers the member list from before the change.
 func observe(change change, fresh bool) *etcd.Observation {
 	o := etcdtest.Cluster(3)
 	var lastList *etcd.MemberList
@@ -292,6 +293,7 @@ func observe(change change, fresh bool) *etcd.Observation {
 	change(o)
 	o.Join(lastList, nil)
 
+	// Give every member an hour of uptime and an accurate clock so that neither affects the conclusions.
 	for i := range o.Members {
 		o.Members[i].Process = etcd.Process{Started: time.Now().Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
@@ -344,7 +346,7 @@ func checkGuards(t *testing.T, want scenario, o *etcd.Observation) {
 	}
 }
 
-// firstRefusal runs the guards that check the state of the cluster, and returns the first refusal, if any.
+// firstRefusal runs the guards that check the cluster's state and returns the first refusal, if any.
 func firstRefusal(t *testing.T, o *etcd.Observation) string {
 	t.Helper()
 	for _, g := range guard.All(guard.Options{}) {
@@ -408,7 +410,7 @@ func firingAlerts(t *testing.T, inputs []input) string {
 		t.Fatalf("no rule files in %s: %v", dir, err)
 	}
 
-	// The test file expects every alert to fire, so promtool reports exactly those that do not.
+	// The test file expects every alert to fire, so promtool reports exactly the alerts that do not.
 	const isFiring = `count(ALERTS{alertstate="firing",alertname=%q,reason=~"|member|collector|tls|auth|dns|not_etcd"}) > bool 0`
 	var tests []any
 	for _, name := range alerts {

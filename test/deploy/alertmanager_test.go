@@ -64,8 +64,9 @@ func TestDocumentedRoutes(t *testing.T) {
 	}
 }
 
-// TestUnknownEtcd checks that triggers go only to operators if no exporter monitors their etcd. The
-// remediator would reject them, or would check a different etcd with the same `cluster` label.
+// TestUnknownEtcd checks that a trigger alert goes only to operators if no exporter monitors its etcd
+// cluster. The remediator would either reject the alert or check a different etcd cluster that has the
+// same `cluster` label.
 func TestUnknownEtcd(t *testing.T) {
 	files := map[string]string{
 		"alertmanager.yml": alertmanagerFile,
@@ -91,7 +92,7 @@ func TestUnknownEtcd(t *testing.T) {
 	}
 }
 
-// documentedRoutes writes a configuration with the routes from a documentation page, and returns its path.
+// documentedRoutes writes a configuration with the routes from a documentation page and returns its path.
 func documentedRoutes(t *testing.T, page string) string {
 	t.Helper()
 	block := regexp.MustCompile("(?s)```yaml\n((?:receivers|route):\n.*?)```").FindStringSubmatch(readFile(t, root, "docs", page))
@@ -119,7 +120,7 @@ func documentedRoutes(t *testing.T, page string) string {
 	return file
 }
 
-// isTrigger reports whether the remediator needs the alert.
+// isTrigger reports whether the alert can trigger a remediation.
 func (r rule) isTrigger() bool {
 	if r.Alert == "EtcdQuotaLow" {
 		return r.Labels["severity"] == "critical"
@@ -127,7 +128,7 @@ func (r rule) isTrigger() bool {
 	return slices.Contains(stack.Triggers, r.Alert)
 }
 
-// receivers returns the receivers to which a configuration sends an alert, separated by commas.
+// receivers returns a comma-separated list of the receivers to which a configuration sends an alert.
 func receivers(t *testing.T, file string, r rule, labels ...string) string {
 	t.Helper()
 	args := append([]string{"config", "routes", "test", "--config.file=" + file}, labels...)
@@ -137,7 +138,7 @@ func receivers(t *testing.T, file string, r rule, labels ...string) string {
 	return strings.TrimSpace(command(t, tool(t, "amtool"), args...))
 }
 
-// startAlertmanager starts Alertmanager with one more inhibition rule than config has: the
+// startAlertmanager starts Alertmanager with config and one extra inhibition rule, in which the
 // SentinelSource alert inhibits the SentinelTarget alert.
 func startAlertmanager(t *testing.T, config string) (url string) {
 	t.Helper()
@@ -181,7 +182,7 @@ func postAlerts(t *testing.T, url string, labelSets ...map[string]string) {
 }
 
 // listInhibited returns the inhibited alerts in the form "SUBJECT ALERTNAME SEVERITY". The subject
-// consists of the cluster, etcd_job and member labels, joined by slashes.
+// consists of the cluster, etcd_job, and member labels, joined by slashes.
 func listInhibited(t *testing.T, url string) map[string]bool {
 	t.Helper()
 	text, err := request(t, "GET", url+"/api/v2/alerts?inhibited=true&active=false", "")
@@ -197,7 +198,8 @@ func listInhibited(t *testing.T, url string) map[string]bool {
 	return found
 }
 
-// inhibited sends alerts to a new Alertmanager and returns those that it inhibits, as listInhibited does.
+// inhibited sends alerts to a new Alertmanager and returns the inhibited alerts in the format of
+// listInhibited.
 func inhibited(t *testing.T, config string, sent ...map[string]string) map[string]bool {
 	t.Helper()
 	url := startAlertmanager(t, config)
@@ -221,8 +223,8 @@ func inhibited(t *testing.T, config string, sent ...map[string]string) map[strin
 	return found
 }
 
-// TestInhibition sends Alertmanager all alerts for one cluster and a few for others. It must never
-// inhibit triggers or critical alerts, and must only inhibit alerts within a cluster.
+// TestInhibition sends every alert for one cluster and a few alerts for other clusters and members.
+// Alertmanager must never inhibit triggers or critical alerts, and inhibition must not cross clusters.
 func TestInhibition(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	writeFile(t, token, "token\n")

@@ -30,7 +30,7 @@ func loadCompose(t *testing.T, file string) *types.Project {
 }
 
 // TestCompose starts the services in compose.yml without containers. Their volumes become symbolic
-// links below a temporary directory. All Prometheus targets must be up, and the heartbeat must reach
+// links under a temporary directory. All Prometheus targets must be up, and the heartbeat must reach
 // the remediator through Alertmanager.
 func TestCompose(t *testing.T) {
 	binaries := map[string]string{ // by their port in compose.yml
@@ -77,7 +77,8 @@ func TestCompose(t *testing.T) {
 		writeFile(t, file, strings.NewReplacer(changes...).Replace(readFile(t, file)))
 	}
 
-	// In sorted order, Prometheus starts last. It would retry a failed service discovery only after a minute.
+	// In sorted order, Prometheus starts last. That matters because it waits a minute before retrying a
+	// failed service discovery.
 	services := loadCompose(t, filepath.Join(compose, "compose.yml")).Services
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		service := services[name]
@@ -105,8 +106,8 @@ var (
 	pathFlagValue     = regexp.MustCompile(`=(/[a-z])`)
 )
 
-// startService runs the command of a service, with dir in place of the container's root directory.
-// The service's port selects its binary and its real listen address.
+// startService runs a service's command, with dir in place of the container's root directory. binaries
+// and addresses map the port in compose.yml to the binary and the actual listen address.
 func startService(t *testing.T, service types.ServiceConfig, dir string, binaries, addresses map[string]string) {
 	t.Helper()
 	for _, volume := range service.Volumes {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package deploy tests the files in deploy/ that are used outside Kubernetes: configuration files,
-// systemd units, packages and compose.yml.
+// systemd units, packages, and compose.yml.
 package deploy
 
 import (
@@ -97,7 +97,7 @@ func program(t testing.TB, name string) string {
 	return file
 }
 
-// command runs a command that must succeed, and returns its output.
+// command runs a command and returns its output. It stops the test if the command fails.
 func command(t testing.TB, name string, args ...string) string {
 	t.Helper()
 	output, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
@@ -113,7 +113,7 @@ type rule struct {
 	Labels map[string]string `yaml:"labels"`
 }
 
-// labels returns the labels that do not depend on the expression.
+// labels returns the alert's static labels, including alertname.
 func (r rule) labels() map[string]string {
 	labels := map[string]string{"alertname": r.Alert}
 	maps.Copy(labels, r.Labels)

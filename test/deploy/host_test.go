@@ -25,7 +25,7 @@ func TestUnits(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(units, "*"))
 	must(t, err)
 
-	// systemd-analyze checks that the binaries exist, so it gets copies that point to bin/.
+	// systemd-analyze checks that the binaries exist, so give it copies of the units that point to bin/.
 	dir := t.TempDir()
 	var copies []string
 	for _, file := range files {
@@ -37,12 +37,13 @@ func TestUnits(t *testing.T) {
 		copies = append(copies, copied)
 	}
 
-	// Warnings do not affect the exit status.
+	// Warnings do not affect the exit status, so treat any output as a failure.
 	if output := command(t, analyze, append([]string{"verify", "--man=no"}, copies...)...); output != "" {
 		t.Errorf("systemd-analyze verify:\n%s", output)
 	}
 	for _, file := range copies {
 		if filepath.Ext(file) == ".service" {
+			// The threshold is on a scale of 0 to 100, so 15 is an exposure level of 1.5.
 			command(t, analyze, "security", "--offline=true", "--threshold=15", file)
 		}
 	}
@@ -78,7 +79,7 @@ func TestDefaults(t *testing.T) {
 			return err
 		})
 
-		// The unit must load every credential that the configuration mentions, and have a default for it.
+		// The unit must load every credential that the configuration mentions and provide a default for each.
 		for _, found := range regexp.MustCompile(name+`/([\w.]+)`).FindAllStringSubmatch(config, -1) {
 			credential := found[1]
 			isLoaded := strings.Contains(unit, "\nLoadCredential="+credential+":")
@@ -113,7 +114,7 @@ func release(t *testing.T, version string, programs ...string) string {
 	return dir
 }
 
-// TestRelease builds a release, checks its chart, images and packages, and installs one package.
+// TestRelease builds a release, checks its chart, images, and packages, and installs one of the packages.
 func TestRelease(t *testing.T) {
 	dpkg := hostTool(t, "dpkg")
 	dir := release(t, "1.2.0", "etcd_exporter", "etcd_remediator", "etcd_restore_drill")
@@ -174,8 +175,8 @@ func checkPackageContents(t *testing.T, releaseDir, name string, hasSecrets bool
 	}
 }
 
-// testPackageLifecycle installs, upgrades and removes a package. A modified configuration file must
-// survive all of that, and must be deleted by a purge.
+// testPackageLifecycle installs, upgrades, removes, and purges a package. A modified configuration file
+// must survive everything but the purge.
 func testPackageLifecycle(t *testing.T, dpkg, releaseDir string) {
 	const name = "etcd_restore_drill"
 	hostTool(t, "systemd-sysusers")
@@ -189,7 +190,7 @@ func testPackageLifecycle(t *testing.T, dpkg, releaseDir string) {
 	}
 	writeFile(t, filepath.Join(dir, "var/lib/dpkg/status"), "")
 
-	// The directory has no shell, so maintainer scripts run outside it, with DPKG_ROOT set.
+	// The target directory has no shell, so maintainer scripts run without a chroot and use DPKG_ROOT.
 	runDpkg := func(args ...string) {
 		command(t, dpkg, append([]string{"--root=" + dir, "--force-script-chrootless", "--force-architecture"}, args...)...)
 	}
@@ -210,7 +211,7 @@ func testPackageLifecycle(t *testing.T, dpkg, releaseDir string) {
 	}
 }
 
-// deb returns the .deb package of a binary. It also checks that there is an .rpm package.
+// deb returns the path of a program's .deb package. It also checks that the program has an .rpm package.
 func deb(t *testing.T, dir, program string) string {
 	t.Helper()
 	name := strings.ReplaceAll(program, "_", "-")

@@ -11,7 +11,7 @@ import (
 
 var alertName = regexp.MustCompile(`\bEtcd[A-Z][A-Za-z0-9]+\b`)
 
-// forEachText calls visit for every regular file, except images, at or below the given paths in the repository.
+// forEachText calls visit for every regular file at or under the given repository paths, except for images.
 func forEachText(t *testing.T, paths []string, visit func(file, text string)) {
 	t.Helper()
 	for _, path := range paths {
@@ -41,12 +41,12 @@ func TestVersion(t *testing.T) {
 			}
 		}
 	})
-	if found < 10 {
+	if found < 10 { // the pattern has probably stopped matching
 		t.Errorf("only %d versions found", found)
 	}
 }
 
-// TestNames checks that docs/ and deploy/ only mention alerts that exist.
+// TestNames checks that docs/ and deploy/ mention only alerts that exist.
 func TestNames(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root, "alerts", "*.yaml"))
 	must(t, err)

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// defaultInhibition holds the default inhibition rules of kube-prometheus-stack.
+// defaultInhibition holds kube-prometheus-stack's default inhibition rules.
 const defaultInhibition = `
 - {source_matchers: ['severity = critical'], target_matchers: ['severity =~ warning|info'], equal: [namespace, alertname]}
 - {source_matchers: ['severity = warning'], target_matchers: ['severity = info'], equal: [namespace, alertname]}
@@ -19,8 +19,9 @@ const defaultInhibition = `
 - {target_matchers: ['alertname = InfoInhibitor']}
 `
 
-// TestKubePrometheusStack runs Alertmanager with that chart's default inhibition rules and with the
-// rules from deploy/helm. Neither mutes the heartbeat, but only ours keep clusters apart.
+// TestKubePrometheusStack runs Alertmanager with kube-prometheus-stack's default inhibition rules and with
+// the rules from deploy/helm. Neither set mutes the heartbeat, but only the latter keeps one cluster's
+// alerts from muting another's.
 func TestKubePrometheusStack(t *testing.T) {
 	text := readFile(t, root, "deploy", "helm", "kube-prometheus-stack-values.yaml")
 	var values struct {
@@ -37,7 +38,7 @@ func TestKubePrometheusStack(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		rules       string
-		mutesOthers bool // a critical alert mutes the warnings of other clusters, jobs and members
+		mutesOthers bool // a critical alert mutes warnings for other clusters, jobs, and members
 	}{
 		{name: "defaults", rules: defaultInhibition, mutesOthers: true},
 		{name: "deploy/helm", rules: string(ours), mutesOthers: false},
@@ -75,8 +76,9 @@ func TestKubePrometheusStack(t *testing.T) {
 // operatorMatcher finds the alert names in the route of an AlertmanagerConfig.
 var operatorMatcher = regexp.MustCompile(`name: alertname, matchType: "=~", value: "(\S+)"}`)
 
-// TestAlertmanagerConfig checks that the route in the chart's AlertmanagerConfig matches the alerts
-// for prometheus-operator. The operator adds a matcher for the object's namespace.
+// TestAlertmanagerConfig checks that every alert that the chart's AlertmanagerConfig routes exists in
+// deploy/prometheus-operator. Each alert must also carry the object's namespace as a label because the
+// operator adds a matcher for that namespace.
 func TestAlertmanagerConfig(t *testing.T) {
 	object := alertmanagerConfig(t)
 	namespace := regexp.MustCompile(`namespace: (\S+)`).FindStringSubmatch(object)

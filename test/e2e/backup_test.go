@@ -53,8 +53,8 @@ func withFlippedBit(data []byte) []byte {
 	return data
 }
 
-// writeHistory changes, deletes and recreates keys, in transactions and by range, both before and
-// after a compaction.
+// writeHistory updates, deletes, and recreates keys, both before and after a compaction. It mixes
+// single-key operations, range deletions, and transactions.
 func writeHistory(t *testing.T, client *clientv3.Client) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -111,7 +111,7 @@ func TestSnapshots(t *testing.T) {
 			e.awaitSeries(t, "the snapshot is verified", "/metrics", want...)
 			check(t, e.get(t, "/").has(http.StatusOK, "Largest key groups in", "<bdi>events</bdi>"))
 
-			// Each version responds differently to a TLS handshake on a plain port.
+			// Each etcd version responds differently to a TLS handshake on a plaintext port.
 			check(t, e.scrape(t, "/metrics").down(wrongScheme, "tls"))
 
 			compacted := filepath.Join(t.TempDir(), "compacted.db")
@@ -159,7 +159,7 @@ func TestBackupStores(t *testing.T) {
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	putKeys(t, l, "/registry/", 50)
 
-	// The files are backdated, because a file that has just changed may still be incomplete.
+	// The files are backdated because a file that has just changed may still be incomplete.
 	dir := t.TempDir()
 	older := filepath.Join(dir, "older.db")
 	newer := filepath.Join(dir, "newer.db")
@@ -212,6 +212,7 @@ func TestBackupStores(t *testing.T) {
 	config += objectStore("s3", s3) + objectStore("hanging", hanging)
 	e := startExporter(t, "--config.file="+writeConfig(t, config))
 
+	// A new cluster starts at revision 1, so 50 writes bring it to revision 51.
 	want := append(verifiedSeries("s3", 50, 51),
 		`backup_verified{store="damaged"} 0`,
 		`backup_problem{store="damaged",reason="checksum_mismatch"} 1`,

@@ -30,16 +30,21 @@ func TestErrors(t *testing.T) {
 `)
 
 	for _, test := range []struct {
+		name string
 		args []string
 		want string
 	}{
-		{args: []string{"--config.check", "--config.file=" + config}, want: "etcdops.yml:4: clusters[0].auth.password:"},
-		{args: []string{"--config.file=" + config}, want: "password_file"},
-		{args: []string{"--etcd.endpoints=http://u:hunter2@h:1"}, want: "--etcd.endpoints"},
-		{args: []string{"--etcd.kubeadm-manifest=/etc/passwd"}, want: "--etcd.kubeadm-manifest"},
-		{args: []string{"--web.listen-address=nonsense"}, want: "nonsense"},
-		{args: []string{"top", "--etcd.endpoints=http://127.0.0.1:1", "--for=1m"}, want: "refused"},
-		{args: []string{"top", "--output=xml"}, want: "output"},
+		{
+			name: "inline password with --config.check",
+			args: []string{"--config.check", "--config.file=" + config},
+			want: "etcdops.yml:4: clusters[0].auth.password:",
+		},
+		{name: "inline password at startup", args: []string{"--config.file=" + config}, want: "password_file"},
+		{name: "password in a URL", args: []string{"--etcd.endpoints=http://u:hunter2@h:1"}, want: "--etcd.endpoints"},
+		{name: "not a manifest", args: []string{"--etcd.kubeadm-manifest=/etc/passwd"}, want: "--etcd.kubeadm-manifest"},
+		{name: "invalid listen address", args: []string{"--web.listen-address=nonsense"}, want: "nonsense"},
+		{name: "endpoint is down", args: []string{"top", "--etcd.endpoints=http://127.0.0.1:1", "--for=1m"}, want: "refused"},
+		{name: "unknown output format", args: []string{"top", "--output=xml"}, want: "output"},
 	} {
 		r := runExporter(t, test.args...)
 		check(t, r.has(1), containsNone(r.stderr, "hunter2"))
@@ -47,7 +52,7 @@ func TestErrors(t *testing.T) {
 		// Before the error, the exporter may log that it is starting and that an endpoint is down.
 		lines := strings.Split(strings.TrimSpace(r.stderr), "\n")
 		if r.stdout != "" || len(lines) > 3 || !strings.Contains(lines[len(lines)-1], test.want) {
-			t.Errorf("%q: want %q in the last line, got %s", test.args, test.want, r)
+			t.Errorf("%s: want %q in the last line, got %s", test.name, test.want, r)
 		}
 	}
 
@@ -61,6 +66,8 @@ func TestErrors(t *testing.T) {
 func TestHelp(t *testing.T) {
 	t.Parallel()
 	help := runExporter(t, "--help").stdout
+
+	// Split the help at each flag, and index the descriptions by flag name.
 	flags := map[string]string{}
 	for _, text := range regexp.MustCompile(`(?m)^  (-\w, |    )--`).Split(help, -1) {
 		text = strings.TrimPrefix(strings.Join(strings.Fields(text), " "), "[no-]")
@@ -138,7 +145,7 @@ spec:
 	}
 }
 
-// writeSteadily writes keys until ctx is canceled. Six of every ten writes renew a node lease.
+// writeSteadily writes keys until ctx is canceled. Six out of every ten writes renew a node lease.
 func writeSteadily(ctx context.Context, client *clientv3.Client) {
 	ticker := time.NewTicker(5 * time.Millisecond)
 	defer ticker.Stop()
@@ -193,6 +200,7 @@ func TestTop(t *testing.T) {
 		return nil
 	})
 
+	// The node lease gets about 60% of the writes, so it leads the tables by resource, namespace, and key.
 	for i, name := range []string{"leases", "kube-node-lease", "/registry/leases/kube-node-lease/worker-1"} {
 		table := report.Tables[i+1] // the first table lists the writers
 		row := table.Rows[0]
@@ -218,8 +226,8 @@ func TestTop(t *testing.T) {
 	check(t, topAsReader("", "1m").failedWith("needs read permission for all keys"))
 }
 
-// TestKeyspace compares the exporter's key counts with a full listing of the keys. It takes much
-// longer on a busy machine, because the pause between counts is 100 times the duration of a count.
+// TestKeyspace compares the exporter's key counts with a full listing of the keys. The test takes much
+// longer on a busy machine because the pause between counts is 100 times the duration of a count.
 func TestKeyspace(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain})
@@ -240,6 +248,7 @@ func TestKeyspace(t *testing.T) {
 		}
 
 		groups := map[string]int{"__leaf__": 0, "__other__": 0}
+		builtinGroups := len(groups) // keyspace_groups does not count these two
 		for _, kv := range all.Kvs {
 			group, _, nested := strings.Cut(strings.TrimPrefix(string(kv.Key), prefix), "/")
 			if !nested {
@@ -250,7 +259,7 @@ func TestKeyspace(t *testing.T) {
 
 		want := []string{
 			fmt.Sprintf("keyspace_keys{prefix=%q} %d", prefix, all.Count),
-			fmt.Sprintf("keyspace_groups{prefix=%q} %d", prefix, len(groups)-2),
+			fmt.Sprintf("keyspace_groups{prefix=%q} %d", prefix, len(groups)-builtinGroups),
 			fmt.Sprintf("keyspace_scan_success{prefix=%q} 1", prefix),
 		}
 		for group, keys := range groups {
@@ -262,7 +271,7 @@ func TestKeyspace(t *testing.T) {
 	awaitCounts := func() {
 		t.Helper()
 		for _, prefix := range []string{"/registry/", eventsPrefix} {
-			await(t, "the keys below "+prefix+" are counted", func() error { return countsMatch(prefix) })
+			await(t, "the keys under "+prefix+" are counted", func() error { return countsMatch(prefix) })
 		}
 	}
 
@@ -296,7 +305,7 @@ func TestKeyspace(t *testing.T) {
 	putKeys(t, l, eventsPrefix+"later/", 4)
 	awaitCounts()
 
-	// If there are no keys below /registry/, the exporter finds the prefix that OpenShift uses.
+	// If there are no keys under /registry/, the exporter finds the prefix that OpenShift uses.
 	_, err = client.Delete(t.Context(), "/registry", clientv3.WithPrefix())
 	must(t, err)
 	e = startExporter(t, flagsFor(l, l.Endpoints()...)...)

@@ -15,8 +15,9 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestBackupComparison monitors a backup of the cluster, a backup of another cluster whose member
-// has the same name, and a fresh copy of an old backup. It then restores the cluster and adds a member.
+// TestBackupComparison monitors three backups: a good backup of the cluster, a backup of another cluster
+// with the same member name, and a fresh copy of an old backup. It then restores the cluster and adds
+// a member.
 func TestBackupComparison(t *testing.T) {
 	t.Parallel()
 	ours := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -82,8 +83,8 @@ func TestBackupComparison(t *testing.T) {
 	)
 }
 
-// TestBackupOfReplacedMembers starts the exporter after every member in the backup has left, as
-// after a rolling replacement of the control plane nodes.
+// TestBackupOfReplacedMembers starts the exporter after every member listed in the backup has left the
+// cluster, as happens in a rolling replacement of the control plane nodes.
 func TestBackupOfReplacedMembers(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain, Args: []string{"--strict-reconfig-check=false"}})

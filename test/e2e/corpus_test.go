@@ -35,8 +35,10 @@ var (
 
 var pageSize = os.Getpagesize()
 
-// damage changes a database as a bad disk would. It spares the two meta pages, which a member
-// writes from memory into a snapshot.
+const sectorSize = 512
+
+// damage corrupts a database the way a bad disk would. It spares the two meta pages because a member
+// writes them to a snapshot from memory, not from disk.
 type damage struct {
 	name  string
 	apply func(random *rand.Rand, database []byte) []byte
@@ -56,7 +58,7 @@ var damages = []damage{
 		flipBit(random, usedPart(pageWith(random, database, isBranch)))
 		return database
 	}},
-	{name: "bit in versions, members or users", apply: func(random *rand.Rand, database []byte) []byte {
+	{name: "bit in versions, members, or users", apply: func(random *rand.Rand, database []byte) []byte {
 		flipBit(random, usedPart(pageWith(random, database, func(page []byte) bool {
 			return strings.Contains(string(page), "members_removed") || strings.Contains(string(page), "user-")
 		})))
@@ -67,8 +69,8 @@ var damages = []damage{
 		return database
 	}},
 	{name: "zeroed sector", apply: func(random *rand.Rand, database []byte) []byte {
-		sector := 512 * random.IntN(pageSize/512)
-		clear(anyPage(random, database)[sector : sector+512])
+		offset := sectorSize * random.IntN(pageSize/sectorSize)
+		clear(anyPage(random, database)[offset : offset+sectorSize])
 		return database
 	}},
 	{name: "swapped pages", apply: func(random *rand.Rand, database []byte) []byte {
@@ -80,7 +82,8 @@ var damages = []damage{
 		return database
 	}},
 	{name: "truncated", apply: func(random *rand.Rand, database []byte) []byte {
-		return database[:len(database)-512*(1+random.IntN(len(database)/512-1))]
+		lostSectors := 1 + random.IntN(len(database)/sectorSize-1)
+		return database[:len(database)-lostSectors*sectorSize]
 	}},
 }
 
@@ -90,6 +93,7 @@ func anyPage(random *rand.Rand, database []byte) []byte {
 	return database[start : start+pageSize]
 }
 
+// pageWith returns a random page for which wanted returns true. Such a page must exist.
 func pageWith(random *rand.Rand, database []byte, wanted func(page []byte) bool) []byte {
 	for {
 		if page := anyPage(random, database); wanted(page) {
@@ -197,7 +201,7 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 	return databases
 }
 
-// verifySnapshot returns "valid" or the reason why the snapshot is invalid. An unknown result fails the test.
+// verifySnapshot returns "valid" or the reason the snapshot is invalid. An unknown result fails the test.
 func verifySnapshot(t *testing.T, file string) string {
 	t.Helper()
 	r := runExporter(t, "verify-snapshot", "--output=json", file)
@@ -219,7 +223,8 @@ func verifySnapshot(t *testing.T, file string) string {
 	return results[0].Reason
 }
 
-// restoreAndStart restores a snapshot as the handbook does, starts a member on it, and uses it.
+// restoreAndStart restores a snapshot as the handbook describes, starts a member on the restored data,
+// and checks that the member works.
 func restoreAndStart(ctx context.Context, version, file string) error {
 	dir := filepath.Join(filepath.Dir(file), "restored")
 	defer os.RemoveAll(dir)
@@ -228,7 +233,7 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 	restore := []string{"snapshot", "restore", file, "--data-dir=" + dir, "--bump-revision=1000", "--mark-compacted"}
 	if strings.HasPrefix(version, "3.4.") {
 		tool = etcdbin.Etcdctl
-		restore = restore[:4]
+		restore = restore[:4] // without --bump-revision and --mark-compacted
 	}
 
 	toolPath, toolErr := etcdbin.Path(ctx, version, tool)
@@ -272,16 +277,16 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 		cancel()
 	}()
 	err = stack.Await(ctx, awaitTimeout, "the member works", func() error { return useMember(ctx, url) })
-	_ = member.Kill() // it may have exited already
+	_ = member.Kill() // the member may already have exited
 	if err != nil {
 		return fmt.Errorf("%w\n%.3000s", err, log.String())
 	}
 	return nil
 }
 
-// useMember reads all keys, writes one, and rewrites the database.
+// useMember reads all keys, writes a key, and defragments the database.
 func useMember(ctx context.Context, url string) error {
-	// Dial first, because gRPC would wait a second before it retries a refused connection.
+	// Dial first because gRPC would wait a second before retrying a refused connection.
 	connection, err := new(net.Dialer).DialContext(ctx, "tcp", strings.TrimPrefix(url, "http://"))
 	if err != nil {
 		return err

@@ -150,20 +150,21 @@ func TestDiscover(t *testing.T) {
 	}
 
 	if n := forbidden.count.Load(); n > 0 || allowed.count.Load() == 0 {
-		t.Errorf("%d connections to forbidden addresses, %d to the allowed one", n, allowed.count.Load())
+		t.Errorf("%d connections to forbidden addresses, %d to the allowed address", n, allowed.count.Load())
 	}
 	for _, url := range hostile {
 		check(t, e.get(t, "/native?cluster=default&url="+url).has(http.StatusNotFound))
 	}
 	check(t, e.logged(t.Context(), len(hostile), "is not used"), e.hides(t, "hunter2"))
 
-	// allow_cidrs restricts discovered endpoints, but not configured ones.
+	// allow_cidrs restricts discovered endpoints but not configured endpoints.
 	config := writeConfig(t, fmt.Sprintf(`clusters:
   - {name: a, endpoints: [%s], discover: true, allow_cidrs: [192.0.2.0/24]}
 `, urls[0]))
 	check(t, startExporter(t, "--config.file="+config).scrape(t, "/metrics").endpoints(urls[0]))
 
-	// Once a member is on another host, a loopback address in the member list may refer to that host.
+	// If any member is on another host, a loopback address in the member list may refer to that host
+	// rather than the exporter's.
 	client, err := l.Client()
 	must(t, err)
 	client.SetEndpoints(urls[0]) // a member that removes itself may exit before it responds
@@ -180,11 +181,11 @@ func TestDiscover(t *testing.T) {
 	await(t, "the removed member disappears", func() error {
 		return e.quickScrape(t).has(`cluster_members{role="voter"} 2`, fmt.Sprintf("endpoint_up{url=%q} none", urls[2]))
 	})
-	must(t, l.Member(2).Kill()) // it may have exited already
+	must(t, l.Member(2).Kill()) // the removed member may already have exited
 }
 
-// TestWrongEndpoints configures one member twice, omits another, and lists a member of a different
-// cluster first.
+// TestWrongEndpoints configures an endpoint list that starts with a member of a different cluster,
+// contains one member twice, and omits another member.
 func TestWrongEndpoints(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain})
@@ -228,7 +229,7 @@ func TestWrongEndpoints(t *testing.T) {
 	)
 }
 
-// hostileMember is a fake member that responds with hostile content.
+// hostileMember is a fake member that responds with markup, oversized fields, and out-of-range numbers.
 type hostileMember struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedClusterServer
@@ -294,8 +295,8 @@ func serveEndlessMetrics(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// TestHostileEndpoints configures a real member next to servers that are not etcd. The tests in
-// internal/etcd cover more kinds of such servers.
+// TestHostileEndpoints configures a real member alongside servers that are not etcd. The tests in
+// internal/etcd cover more kinds of impostors.
 func TestHostileEndpoints(t *testing.T) {
 	t.Parallel()
 	good := startLab(t, lab.Options{Members: 1, TLS: lab.Plain}).Endpoints()[0]
@@ -332,7 +333,7 @@ func TestHostileEndpoints(t *testing.T) {
 		e.get(t, nativePath+silent, timeoutHeader, "1").has(http.StatusGatewayTimeout),
 	)
 
-	// The exporter aborts an endless response, so that Prometheus discards it.
+	// The exporter aborts an endless response so that Prometheus discards the partial data.
 	if r, err := e.request(t.Context(), http.MethodGet, nativePath+endless.URL); err == nil {
 		t.Errorf("an endless response ended normally after %d bytes", len(r.body))
 	}
@@ -344,8 +345,9 @@ func TestHostileEndpoints(t *testing.T) {
 	}
 
 	// Even as the only configured endpoint, a hostile member can add only a limited number of endpoints.
+	const maxEndpoints = 1 + 64 // the configured endpoint plus the limit on discovered endpoints
 	s := startExporter(t, "--etcd.endpoints="+hostile, "--etcd.discover", defaultScrapeTimeout).scrape(t, "/metrics")
-	if n := len(s.find("endpoint_up")); n > 65 || len(s.text) > 4<<20 {
+	if n := len(s.find("endpoint_up")); n > maxEndpoints || len(s.text) > 4<<20 {
 		t.Errorf("the scrape has %d endpoints and %d bytes", n, len(s.text))
 	}
 }

@@ -21,10 +21,10 @@ import (
 // proxy forwards connections to a member, like a load balancer or a firewall.
 type proxy struct {
 	url        string
-	generation atomic.Int64 // connections from earlier generations lose their data
+	generation atomic.Int64 // data on connections from earlier generations is dropped
 }
 
-// blackhole silently drops all data on the existing connections, without closing them.
+// blackhole silently drops all data on the existing connections without closing them.
 func (p *proxy) blackhole() { p.generation.Add(1) }
 
 func startProxy(t *testing.T, member string) *proxy {
@@ -100,7 +100,7 @@ func (f followerFailure) othersUnaffected(s *metrics) error {
 	return errors.Join(errs...)
 }
 
-// configWithScans returns a configuration for a lab that counts the keys every second.
+// configWithScans returns a configuration that monitors a lab and counts its keys every second.
 func configWithScans(l *lab.Lab) string {
 	return fmt.Sprintf(`clusters:
   - name: lab
@@ -110,7 +110,7 @@ func configWithScans(l *lab.Lab) string {
 `, strings.Join(l.Endpoints(), ", "), l.CAFile(), l.ClientCert(), l.ClientKey())
 }
 
-// TestMemberFails pauses and kills members, which must not affect the metrics of the others.
+// TestMemberFails pauses and kills members and checks that the other members' metrics are unaffected.
 func TestMemberFails(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{})
@@ -137,7 +137,8 @@ func TestMemberFails(t *testing.T) {
 	check(t, discovering.recovers(t, l.Endpoints()...))
 }
 
-// startCounting starts an exporter with configWithScans, and waits for its first key count.
+// startCounting starts an exporter whose configuration file comes from configWithScans, and waits for
+// the first key count.
 func startCounting(t *testing.T, config, timeoutFlag string) *exporter {
 	t.Helper()
 	e := startExporter(t, "--config.file="+config, "--web.enable-pprof", timeoutFlag)
@@ -146,7 +147,7 @@ func startCounting(t *testing.T, config, timeoutFlag string) *exporter {
 }
 
 // testAllHang checks that an exporter can be reloaded and stopped while all members are paused and a
-// key count is blocked. It starts a new exporter, because slow counts earlier in the test may have
+// key count is blocked. It starts a new exporter because slow counts earlier in the test may have
 // postponed the existing exporter's next count by minutes.
 func testAllHang(t *testing.T, l *lab.Lab) {
 	config := writeConfig(t, configWithScans(l))
@@ -169,13 +170,13 @@ func testAllHang(t *testing.T, l *lab.Lab) {
 }
 
 // testFollowerHangs pauses and resumes the follower. During the pause, it starts a second exporter
-// with discovery enabled, and returns that exporter.
+// with discovery enabled and returns that exporter.
 func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
 	e := f.exporter
 	url := f.follower.ClientURL()
 	must(t, f.follower.Pause())
 
-	// The first scrape uses a connection that has worked before, and the second one has to reconnect.
+	// The first scrape reuses an established connection. The second scrape has to reconnect.
 	for range 2 {
 		s := e.scrape(t, "/metrics")
 		check(t, s.down(url, "timeout"), f.othersUnaffected(s))
@@ -199,8 +200,9 @@ func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
 		discovering.get(t, "/metrics", timeoutHeader, "0.5")
 	}
 	after := discovering.scrape(t, "/metrics")
+	const allowedGrowth = 25
 	for _, name := range []string{"go_goroutines", "process_open_fds"} {
-		if after.value(t, name) > before.value(t, name)+25 {
+		if after.value(t, name) > before.value(t, name)+allowedGrowth {
 			t.Errorf("%s rose from %v to %v", name, before.value(t, name), after.value(t, name))
 		}
 	}
@@ -226,8 +228,8 @@ func testFollowerKilled(t *testing.T, f followerFailure) {
 	check(t, e.recovers(t, url))
 }
 
-// testConnectionsLost reaches the follower through a proxy that silently loses established
-// connections but accepts new ones.
+// testConnectionsLost reaches the follower through a proxy that silently drops the traffic on
+// established connections but accepts new connections.
 func testConnectionsLost(t *testing.T, f followerFailure) {
 	p := startProxy(t, f.follower.ClientURL())
 	e := startExporter(t, append(flagsFor(f.lab, p.url, f.others[0], f.others[1]), defaultScrapeTimeout)...)
@@ -269,8 +271,8 @@ func TestDefragmenting(t *testing.T) {
 	e := startExporter(t, append(flagsFor(l, url), defaultScrapeTimeout)...)
 	must(t, e.recovers(t, url))
 
-	// A snapshot keeps the database file open until it has been sent, so the defragmentation cannot
-	// finish before the stream is closed. The database is too large to fit into gRPC's buffers.
+	// etcd keeps the database file open until it has sent a snapshot, so the defragmentation cannot
+	// finish until the stream is closed. The database is too large to fit in gRPC's buffers.
 	client, err := l.Client()
 	must(t, err)
 	snapshotCtx, cancelSnapshot := context.WithCancel(t.Context())
@@ -318,7 +320,7 @@ func TestHash(t *testing.T) {
 		_, err = client.Compact(t.Context(), 20, clientv3.WithCompactPhysical())
 		must(t, err)
 
-		if name == "restarted" { // the member forgets that hash and computes a different one
+		if name == "restarted" { // a restarted member forgets its compaction hash and computes a different hash
 			must(t, member.Restart(t.Context()), l.WaitReady(t.Context()))
 		}
 	}

@@ -35,14 +35,14 @@ func (f fleet) file(name string) string { return filepath.Join(f.dir, name+".yml
 
 func (f fleet) flag() string { return "--config.file=" + f.file("etcdops") }
 
-// add writes a cluster file. more contains additional lines of YAML.
-func (f fleet) add(t *testing.T, name, certificate, more string) {
+// add writes a cluster file and appends extraYAML to it.
+func (f fleet) add(t *testing.T, name, certificate, extraYAML string) {
 	t.Helper()
 	write(t, f.file(name), fmt.Sprintf("name: %s\nendpoints: [%s]\ntls: {ca_file: %s, cert_file: %s, key_file: %s}\n%s",
-		name, f.lab.Endpoints()[0], f.lab.CAFile(), certificate, f.lab.ClientKey(), more))
+		name, f.lab.Endpoints()[0], f.lab.CAFile(), certificate, f.lab.ClientKey(), extraYAML))
 }
 
-// discoveredLabels returns the values of a label in /sd.
+// discoveredLabels returns the value of a label for each target group in /sd.
 func (e *exporter) discoveredLabels(t testing.TB, label string) []string {
 	t.Helper()
 	var groups []struct{ Labels map[string]string }
@@ -55,11 +55,13 @@ func (e *exporter) discoveredLabels(t testing.TB, label string) []string {
 	return values
 }
 
+// TestClusterFiles checks that an invalid cluster file affects only its own cluster, and that changes
+// to cluster files apply without a reload.
 func TestClusterFiles(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	url := f.lab.Endpoints()[0]
-	late := filepath.Join(f.dir, "late.crt")
+	late := filepath.Join(f.dir, "late.crt") // does not exist until later in the test
 	f.add(t, "a", f.lab.ClientCert(), "labels: {team: red}")
 	f.add(t, "b", late, "labels: {team: blue}")
 	write(t, f.file("c"), "name: [")
@@ -91,6 +93,7 @@ func TestClusterFiles(t *testing.T) {
 		t.Errorf("the page does not list the worst cluster first:\n%s", page)
 	}
 
+	// Remove c, repair b, break a, and add d. Cluster a keeps its last valid configuration.
 	certificate, err := os.ReadFile(f.lab.ClientCert())
 	must(t, err, os.Remove(f.file("c")))
 	write(t, late, string(certificate))
@@ -123,7 +126,8 @@ func TestShardsDivideClusters(t *testing.T) {
 		f.add(t, name, f.lab.ClientCert(), "")
 	}
 
-	// The shard is the first 8 bytes of the SHA-256 of the name, modulo 3. This must not change between releases.
+	// A cluster's shard is the first 8 bytes of its name's SHA-256, modulo the number of shards. The
+	// assignment must not change between releases.
 	for shard, want := range []string{"f", "a b", "c d e g h"} {
 		e := startExporter(t, f.flag(), fmt.Sprintf("--shard=%d/3", shard))
 		if got := strings.Join(e.discoveredLabels(t, "cluster"), " "); got != want {
@@ -140,6 +144,7 @@ func TestShardsDivideClusters(t *testing.T) {
 	}
 }
 
+// TestKeyCountsTakeTurns checks that with --limit.key-counts=1, no two clusters are counted at once.
 func TestKeyCountsTakeTurns(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)

@@ -9,8 +9,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// startLabWithMetricsPort starts one member with an additional port that only serves metrics, and
-// returns the URL of that port.
+// startLabWithMetricsPort starts a single member with an additional, metrics-only port. It returns the
+// lab and that port's URL.
 func startLabWithMetricsPort(t *testing.T, mode lab.TLSMode) (*lab.Lab, string) {
 	t.Helper()
 	address, release, err := lab.FreeAddress()
@@ -21,7 +21,7 @@ func startLabWithMetricsPort(t *testing.T, mode lab.TLSMode) (*lab.Lab, string) 
 	return startLab(t, lab.Options{Members: 1, TLS: mode, Args: []string{"--listen-metrics-urls=" + url}}), url
 }
 
-// TestForwardOnly runs the exporter without collectors against a port that only serves metrics.
+// TestForwardOnly runs the exporter without collectors against a metrics-only port.
 func TestForwardOnly(t *testing.T) {
 	t.Parallel()
 	l, url := startLabWithMetricsPort(t, lab.MTLS)

@@ -16,7 +16,8 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// writeClient writes a client certificate to NAME.crt and NAME.key. Its common name is the base of name.
+// writeClient writes a client certificate to name.crt and its key to name.key. The common name is the
+// last path element of name.
 func writeClient(t *testing.T, l *lab.Lab, name string, expiry time.Time) {
 	t.Helper()
 	pair, err := l.CA().Client(pki.Spec{CommonName: filepath.Base(name), NotAfter: expiry})
@@ -34,14 +35,15 @@ func appendCA(t *testing.T, file, name string) *pki.CA {
 	return ca
 }
 
-// kubeadmHost returns a directory with etcd.yaml and pki/ for the first member of a lab.
+// kubeadmHost creates a directory with the etcd.yaml and pki/ that kubeadm would write for a lab's first
+// member, and returns its path.
 func kubeadmHost(t *testing.T, l *lab.Lab, walDir string) string {
 	t.Helper()
 	dir := t.TempDir()
 	writeClient(t, l, dir+"/pki/etcd/healthcheck-client", time.Time{})
 	write(t, dir+"/pki/etcd/ca.crt", string(l.CA().PEM()))
 
-	// One mount path is a prefix of another.
+	// /var/lib/etcd is a prefix of /var/lib/etcd-wal, and the exporter must not confuse the two mounts.
 	write(t, dir+"/etcd.yaml", fmt.Sprintf(`spec:
   containers:
   - command:
@@ -93,6 +95,7 @@ func TestCertificateFiles(t *testing.T) {
 		notAfter+`{role="file"} none`,
 		fmt.Sprintf(`%s{role="issuer"} %d`, notAfter, l.CA().Cert.NotAfter.Unix()))
 
+	// The second peer-ca.crt turns that file into a bundle. The last CA follows a leaf certificate.
 	for i, file := range []string{"peer-ca.crt", "peer-ca.crt", "healthcheck-client.crt"} {
 		ca := appendCA(t, dir+"/pki/etcd/"+file, fmt.Sprint("ca", i)).Cert
 		labels := fmt.Sprintf(`{role="issuer",subject=%q}`, ca.Subject)
@@ -208,7 +211,7 @@ func TestDisks(t *testing.T) {
 		must(t, syscall.Statfs(otherDisk, &fs))
 
 		want := fmt.Sprint(fs.Ffree)
-		if fs.Files == 0 {
+		if fs.Files == 0 { // the file system has no inode limit
 			want = "none"
 		}
 		return e.scrape(t, "/probe?cluster=manifest").has(`endpoint_disk_free_inodes{disk="wal"} ` + want)

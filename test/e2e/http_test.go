@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// TestClusters starts with one cluster, and adds and removes a second one by reloading.
+// TestClusters starts with one cluster, then adds and removes a second cluster by reloading.
 func TestClusters(t *testing.T) {
 	t.Parallel()
 	plain := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -51,7 +51,7 @@ func TestClusters(t *testing.T) {
 		e.get(t, "/?cluster=b").has(http.StatusOK, b),
 	)
 
-	// With several clusters, /metrics only has the exporter's own metrics.
+	// With several clusters, /metrics serves only the exporter's own metrics.
 	s = e.scrape(t, "/metrics")
 	check(t, s.has("endpoint_up none", "exporter_config_last_reload_successful 1", "etcd_exporter_build_info 1"))
 	reloadedAt := s.value(t, lastReload)
@@ -138,7 +138,7 @@ func TestLoad(t *testing.T) {
 	must(t, startWave().Wait())
 	goroutines := e.scrape(t, "/metrics").value(t, "go_goroutines")
 
-	// Scrapes that overlap share one observation. Pausing the member makes sure that they overlap.
+	// Overlapping scrapes share one observation. Pausing the member forces the scrapes to overlap.
 	const statusRequests = `grpc_server_started_total{grpc_method="Status"}`
 	before := scrapeMember(t, l, member).sum(statusRequests)
 	for range waves {
@@ -151,8 +151,9 @@ func TestLoad(t *testing.T) {
 		t.Errorf("%d waves of %d scrapes sent %v Status requests", waves, concurrency, sent)
 	}
 
-	// Each reload replaces the cluster while a wave is running. More reloads at once would exceed
-	// the limit on connecting clusters, and the scrapes that wait for it have no endpoint_up.
+	// Each reload replaces the cluster while a wave is running. Reload only once per wave: more reloads
+	// would exceed the limit on clusters that connect at the same time, and scrapes of a cluster that is
+	// waiting its turn have no endpoint_up.
 	for i := range waves {
 		write(t, config, configText(i+1))
 		wave := startWave()
@@ -160,23 +161,27 @@ func TestLoad(t *testing.T) {
 		check(t, wave.Wait())
 	}
 
+	const (
+		goroutineSlack   = 10
+		maxResidentBytes = 60 << 20
+	)
 	e.client.CloseIdleConnections()
 	await(t, "the goroutines exit", func() error {
-		if now := e.scrape(t, "/metrics").value(t, "go_goroutines"); now > goroutines+10 {
+		if now := e.scrape(t, "/metrics").value(t, "go_goroutines"); now > goroutines+goroutineSlack {
 			return fmt.Errorf("there are %v goroutines, up from %v", now, goroutines)
 		}
 		return nil
 	})
-	if resident := e.scrape(t, "/metrics").value(t, "process_resident_memory_bytes"); resident > 60<<20 {
+	if resident := e.scrape(t, "/metrics").value(t, "process_resident_memory_bytes"); resident > maxResidentBytes {
 		t.Errorf("the exporter uses %.0f MiB of memory", resident/(1<<20))
 	}
 }
 
-// basicAuth is the Authorization header for prometheus:opensesame, which writeWebConfig allows.
+// basicAuth is the Authorization header for prometheus:opensesame, the account that writeWebConfig sets up.
 const basicAuth = "Basic cHJvbWV0aGV1czpvcGVuc2VzYW1l"
 
-// writeWebConfig writes a server certificate and a web.yml that enables TLS and basic authentication
-// to dir. It returns the CA that issued the certificate.
+// writeWebConfig writes a server certificate and a web.yml to dir. The web.yml enables TLS and basic
+// authentication. writeWebConfig returns the CA that issued the certificate.
 func writeWebConfig(t *testing.T, dir string) *pki.CA {
 	t.Helper()
 	ca, err := pki.NewCA("web CA")
@@ -218,14 +223,15 @@ func TestReloadOrigin(t *testing.T) {
 	e := startExporter(t, "--config.file="+config)
 
 	for _, test := range []struct {
+		name   string
 		header http.Header
 		want   int
 	}{
-		{header: http.Header{}, want: http.StatusOK},
-		{header: http.Header{"Origin": {e.URL}}, want: http.StatusOK},
-		{header: http.Header{"Origin": {"https://other.example"}}, want: http.StatusForbidden},
-		{header: http.Header{"Origin": {"null"}}, want: http.StatusForbidden},
-		{header: http.Header{"Sec-Fetch-Site": {"cross-site"}}, want: http.StatusForbidden},
+		{name: "not a browser", header: http.Header{}, want: http.StatusOK},
+		{name: "same origin", header: http.Header{"Origin": {e.URL}}, want: http.StatusOK},
+		{name: "other origin", header: http.Header{"Origin": {"https://other.example"}}, want: http.StatusForbidden},
+		{name: "opaque origin", header: http.Header{"Origin": {"null"}}, want: http.StatusForbidden},
+		{name: "cross-site fetch", header: http.Header{"Sec-Fetch-Site": {"cross-site"}}, want: http.StatusForbidden},
 	} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, e.URL+"/-/reload", nil)
 		must(t, err)
@@ -235,7 +241,7 @@ func TestReloadOrigin(t *testing.T) {
 		must(t, err)
 		must(t, response.Body.Close())
 		if response.StatusCode != test.want {
-			t.Errorf("%v: status %d, want %d", test.header, response.StatusCode, test.want)
+			t.Errorf("%s: status %d, want %d", test.name, response.StatusCode, test.want)
 		}
 	}
 }

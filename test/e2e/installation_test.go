@@ -41,7 +41,8 @@ func checkInstallation(t testing.TB, flags []string, want int, patterns ...strin
 	return nil
 }
 
-// awaitInstallation repeats checkInstallation, without the command's own waiting, until it succeeds.
+// awaitInstallation retries checkInstallation until it succeeds. It passes --wait=0s so that the command
+// itself does not wait.
 func awaitInstallation(t testing.TB, flags []string, want int, patterns ...string) {
 	t.Helper()
 	await(t, "check-installation", func() error {
@@ -52,7 +53,7 @@ func awaitInstallation(t testing.TB, flags []string, want int, patterns ...strin
 // TestInstallationOnNodes runs exporters with TLS and a password next to two of three members.
 func TestInstallationOnNodes(t *testing.T) {
 	t.Parallel()
-	// Newer versions only set their storage version after a few seconds.
+	// etcd 3.6 and later take a few seconds to set their storage version, so use 3.5.
 	l := startLab(t, lab.Options{Members: 3, Version: "3.5.35"})
 	putKeys(t, l, "/registry/pods/", 3)
 
@@ -66,7 +67,7 @@ func TestInstallationOnNodes(t *testing.T) {
 	var exporters []*exporter
 	var node string // directory of the last exporter
 
-	// The last member has no exporter. The exporter of the member with the lowest ID counts the keys.
+	// The last member has no exporter. The exporter next to the member with the lowest ID counts the keys.
 	members := membersByID(l)
 	watched := slices.Sorted(slices.Values([]string{members[0].Name(), members[1].Name()}))
 	for _, m := range members[:2] {
@@ -125,7 +126,8 @@ func TestInstallationOnNodes(t *testing.T) {
 	)
 
 	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1, `FAILED exporter not running .*\(192.0.2.1\)`)
-	awaitInstallation(t, flags[1:], 1, "FAILED exporter .*certificate")
+	withoutCredentials := flags[1:]
+	awaitInstallation(t, withoutCredentials, 1, "FAILED exporter .*certificate")
 
 	write(t, filepath.Join(secret, "password"), "wrong")
 	awaitInstallation(t, flags, 1, "FAILED exporter .*status 401", " -> .*Secret")
@@ -144,6 +146,8 @@ func TestInstallationOnNodes(t *testing.T) {
 	)
 }
 
+// TestInstallationMetricsOnlyAndFleet checks an exporter that only forwards etcd's metrics together with
+// an exporter that monitors a fleet of clusters.
 func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
 	t.Parallel()
 	l, metricsURL := startLabWithMetricsPort(t, lab.Plain)
@@ -179,7 +183,7 @@ func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
 	awaitInstallation(t, flags, 1, "FAILED etcd metrics not forwarded")
 }
 
-// TestInstallationWithAlerts checks a single member with Prometheus, Alertmanager and a remediator.
+// TestInstallationWithAlerts checks a single member with Prometheus, Alertmanager, and a remediator.
 func TestInstallationWithAlerts(t *testing.T) {
 	t.Parallel()
 	s, err := stack.Start(t.Context(), stack.Options{
@@ -207,7 +211,8 @@ func TestInstallationWithAlerts(t *testing.T) {
 		`FAILED remediator receives no alerts.*\(127.0.0.1\)`,
 		`FAILED remediator not running .*\(192.0.2.1\)`,
 	)
-	awaitInstallation(t, flags[2:], 0, "ok rules", "Nothing failed: 1 ok, 0 not watched, 0 unknown")
+	onlyPrometheus := flags[2:]
+	awaitInstallation(t, onlyPrometheus, 0, "ok rules", "Nothing failed: 1 ok, 0 not watched, 0 unknown")
 	awaitInstallation(t, []string{"--prometheus.url=" + s.Exporter.URL}, 1, "FAILED rules cannot query Prometheus")
 
 	// A second remediator runs in the default mode and is unknown to Alertmanager.

@@ -12,8 +12,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestUnmatchedKeys checks that the exporter counts keys outside its prefixes and points to the
-// keyspaces setting, but only if the prefixes match nothing.
+// TestUnmatchedKeys checks that the exporter counts the keys outside its prefixes and suggests the
+// keyspaces setting, but only when the prefixes match nothing.
 func TestUnmatchedKeys(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -27,12 +27,12 @@ func TestUnmatchedKeys(t *testing.T) {
 	}{
 		"empty":                      {},
 		"events in another etcd":     {keys: []string{"/registry/namespaces/a", "/registry/pods/a/b", "compact_rev_key"}},
-		"only their prefix":          {keyspaces: "[{prefix: /registry/events/}]", keys: []string{"/registry/namespaces/a"}},
+		"only the events prefix":     {keyspaces: "[{prefix: /registry/events/}]", keys: []string{"/registry/namespaces/a"}},
 		"only events":                {keys: []string{"/registry/events/a/b", "compact_rev_key"}},
 		"only events, all expired":   {keys: []string{"compact_rev_key"}},
 		"one of two prefixes in use": {keyspaces: "[{prefix: /a/}, {prefix: /b/}]", keys: []string{"/b/1", "/c/1"}},
 		"other applications":         {keys: []string{"PRIVATE/meta/1", "/PRIVATE/routes/1", "PRIVATE"}, unmatched: 3},
-		"typing error":               {keyspaces: "[{prefix: /regisrty/}]", keys: []string{"/registry/namespaces/a"}, unmatched: 1},
+		"typo":                       {keyspaces: "[{prefix: /regisrty/}]", keys: []string{"/registry/namespaces/a"}, unmatched: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := client.Delete(t.Context(), "", clientv3.WithFromKey())
@@ -43,7 +43,7 @@ func TestUnmatchedKeys(t *testing.T) {
 			}
 
 			text := fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n", l.Endpoints()[0])
-			prefixes := 2
+			prefixes := 2 // the default keyspaces
 			if test.keyspaces != "" {
 				text += "    keyspaces: " + test.keyspaces + "\n"
 				prefixes = strings.Count(test.keyspaces, "prefix")

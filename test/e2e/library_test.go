@@ -39,7 +39,7 @@ func TestLibrary(t *testing.T) {
 	want := map[string]float64{
 		"etcdops_endpoint_up":        1,
 		"etcdops_cluster_has_quorum": 1,
-		"etcdops_keyspace_keys":      3, // from a background job
+		"etcdops_keyspace_keys":      3, // counted by a background job
 	}
 	await(t, "the collector reports a healthy cluster and its keys", func() error {
 		got, err := sumGauges(registry)

@@ -36,8 +36,8 @@ func acceptOnce(t *testing.T, to string) (url string) {
 	return "http://" + listener.Addr().String()
 }
 
-// TestConnectionLimit sends concurrent scrapes for a member that accepts no new connections. Only
-// the member's own metrics reveal this problem, so they must remain available.
+// TestConnectionLimit sends concurrent scrapes for a member that accepts no new connections. Only the
+// member's own metrics reveal this problem, so the exporter must still be able to fetch them.
 func TestConnectionLimit(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})

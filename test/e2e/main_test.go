@@ -28,8 +28,8 @@ const (
 	// awaitTimeout limits every wait. Only a failing test should reach it.
 	awaitTimeout = 2 * time.Minute
 
-	// defaultScrapeTimeout is the flag for tests with an endpoint that hangs. Every scrape of such
-	// an endpoint lasts until the timeout, so these tests cannot use longScrapeTimeout.
+	// defaultScrapeTimeout is for tests with an endpoint that hangs. Every scrape of such an endpoint
+	// lasts until the timeout, so longScrapeTimeout would make these tests too slow.
 	defaultScrapeTimeout = "--scrape.timeout=5s"
 	longScrapeTimeout    = "--scrape.timeout=1m"
 
@@ -87,7 +87,7 @@ func startLab(t testing.TB, options lab.Options) *lab.Lab {
 	return l
 }
 
-// putKeys writes n keys below a prefix.
+// putKeys writes n keys under a prefix.
 func putKeys(t testing.TB, l *lab.Lab, prefix string, n int) {
 	t.Helper()
 	client, err := l.Client()
@@ -206,7 +206,7 @@ func (r result) String() string {
 	return fmt.Sprintf("exit status %d:\n%s%s", r.status, r.stdout, r.stderr)
 }
 
-// has returns an error unless the command exited with the status and wrote all texts to stdout.
+// has returns an error unless the command exited with the given status and wrote every text to stdout.
 func (r result) has(status int, texts ...string) error {
 	if r.status != status {
 		return fmt.Errorf("want exit status %d, got %s", status, r)
@@ -217,7 +217,7 @@ func (r result) has(status int, texts ...string) error {
 	return nil
 }
 
-// failedWith returns an error unless the command exited with status 1 and wrote all texts to stderr.
+// failedWith returns an error unless the command exited with status 1 and wrote every text to stderr.
 func (r result) failedWith(texts ...string) error {
 	if err := containsAll(r.stderr, texts...); err != nil {
 		return fmt.Errorf("%w; %s", err, r)
@@ -278,7 +278,7 @@ func (e *exporter) reload(t testing.TB) *response {
 	return r
 }
 
-// has returns an error unless the response has the status and contains all texts.
+// has returns an error unless the response has the given status and its body contains every text.
 func (r *response) has(status int, texts ...string) error {
 	if r.status != status {
 		return fmt.Errorf("status %d, want %d: %.500q", r.status, status, r.body)
@@ -289,7 +289,7 @@ func (r *response) has(status int, texts ...string) error {
 	return nil
 }
 
-// countContaining returns how many of the parts contain all texts.
+// countContaining returns the number of parts that contain every text.
 func countContaining(parts []string, texts ...string) int {
 	count := 0
 	for _, part := range parts {
@@ -300,7 +300,7 @@ func countContaining(parts []string, texts ...string) int {
 	return count
 }
 
-// logged waits until n log lines contain all texts. It returns an error if there are more or fewer.
+// logged waits until at least n log lines contain every text. It returns an error unless exactly n do.
 func (e *exporter) logged(ctx context.Context, n int, texts ...string) error {
 	var found int
 	err := stack.Await(ctx, awaitTimeout, "the log lines arrive", func() error {
@@ -316,8 +316,8 @@ func (e *exporter) logged(ctx context.Context, n int, texts ...string) error {
 	return nil
 }
 
-// awaitGoroutines waits until the stack traces of at least n goroutines contain all texts. It shows
-// where the exporter is blocked, and requires --web.enable-pprof.
+// awaitGoroutines waits until the stack traces of at least n goroutines contain every text. Tests use
+// it to confirm where the exporter is blocked. The exporter must run with --web.enable-pprof.
 func (e *exporter) awaitGoroutines(t testing.TB, n int, texts ...string) {
 	t.Helper()
 	await(t, "the goroutines are running", func() error {
@@ -329,7 +329,7 @@ func (e *exporter) awaitGoroutines(t testing.TB, n int, texts ...string) {
 	})
 }
 
-// hides returns an error if the log, the metrics or a status page contain any of the texts.
+// hides returns an error if any of the texts appears in the log, in the metrics, or on a status page.
 func (e *exporter) hides(t testing.TB, texts ...string) error {
 	t.Helper()
 	visible := e.Log() + e.get(t, "/metrics").body + e.get(t, "/").body

@@ -27,8 +27,8 @@ type metrics struct {
 	text     string
 }
 
-// scrape requests /metrics or /probe. headers alternates between names and values. An exporter
-// that is starved of CPU reports nothing about the cluster, so such a scrape is repeated.
+// scrape requests /metrics or /probe. headers alternates between names and values. If the exporter is
+// starved of CPU, it reports nothing about the cluster, and scrape tries again.
 func (e *exporter) scrape(t testing.TB, path string, headers ...string) *metrics {
 	t.Helper()
 	var s *metrics
@@ -42,14 +42,14 @@ func (e *exporter) scrape(t testing.TB, path string, headers ...string) *metrics
 	return s
 }
 
-// quickScrape requests /metrics with a short timeout, to save time while an endpoint hangs. A healthy
+// quickScrape requests /metrics with a short timeout to save time while an endpoint hangs. A healthy
 // member may miss that timeout on a busy machine, so checks on healthy members must be retried.
 func (e *exporter) quickScrape(t testing.TB) *metrics {
 	t.Helper()
 	return e.scrape(t, "/metrics", timeoutHeader, "1.5")
 }
 
-// awaitSeries scrapes path until it has all series. See metrics.has for their format.
+// awaitSeries scrapes path until the response has all the given series. See metrics.has for the format.
 func (e *exporter) awaitSeries(t testing.TB, what, path string, series ...string) {
 	t.Helper()
 	await(t, what, func() error { return e.scrape(t, path).has(series...) })
@@ -65,7 +65,7 @@ func parseMetrics(t testing.TB, r *response) *metrics {
 	return &metrics{families: families, text: r.body}
 }
 
-// scrapeMember scrapes a member's own metrics, without going through the exporter.
+// scrapeMember scrapes a member's own metrics directly, bypassing the exporter.
 func scrapeMember(t testing.TB, l *lab.Lab, m *lab.Member) *metrics {
 	t.Helper()
 	config, err := l.TLSConfig()
@@ -107,6 +107,8 @@ func labelsOf(series *dto.Metric) map[string]string {
 	return labels
 }
 
+// valueOf returns the value of a gauge, counter, or untyped series. The getters for the other two types
+// return 0.
 func valueOf(series *dto.Metric) float64 {
 	return series.GetGauge().GetValue() + series.GetCounter().GetValue() + series.GetUntyped().GetValue()
 }
@@ -119,7 +121,8 @@ func (m *metrics) sum(selector string) (sum float64) {
 	return sum
 }
 
-// value returns the value of a single series.
+// value returns the value of the series that matches a selector. It stops the test unless exactly one
+// series matches.
 func (m *metrics) value(t testing.TB, selector string) float64 {
 	t.Helper()
 	if n := len(m.find(selector)); n != 1 {
@@ -145,7 +148,7 @@ func (m *metrics) has(series ...string) error {
 		}
 
 		if value, err := strconv.ParseFloat(want, 64); err == nil {
-			want = fmt.Sprint(value)
+			want = fmt.Sprint(value) // format the number the same way as got
 		}
 		if got != want {
 			errs = append(errs, fmt.Errorf("%s is %s, want %s", selector, got, want))
@@ -154,7 +157,7 @@ func (m *metrics) has(series ...string) error {
 	return errors.Join(errs...)
 }
 
-// at is like has, but only considers the series of one endpoint.
+// at is like has but considers only the series of one endpoint.
 func (m *metrics) at(url string, series ...string) error {
 	var all []string
 	for _, text := range series {
@@ -223,7 +226,7 @@ func (m *metrics) endpoints(urls ...string) error {
 	return nil
 }
 
-// failing returns an error unless exactly these collectors, given in sorted order, are failing.
+// failing returns an error unless exactly the given collectors are failing. The names must be sorted.
 func (m *metrics) failing(collectors ...string) error {
 	all := m.find("exporter_collector_success")
 	if len(all) == 0 {

@@ -39,10 +39,10 @@ type files = map[string][]byte
 // layout describes how a backup tool names its files.
 type layout struct {
 	tool         string
-	backups      int
-	every        time.Duration
-	timeFromName string
-	zone         string
+	backups      int                      // number of backups to upload
+	every        time.Duration            // time between backups
+	timeFromName string                   // value of time_from_name
+	zone         string                   // time zone of the file names; UTC if empty
 	files        func(at time.Time) files // returns the files of one backup
 }
 
@@ -51,7 +51,7 @@ func layouts(t *testing.T, snapshot []byte) []layout {
 	gzipped := gzipOf(t, snapshot)
 	zipped := zipOf(t, snapshot)
 	tarred := gzipOf(t, tarOf(t, snapshot))
-	other := gzipOf(t, []byte(`{"etcdVersion": "3.6.16"}`))
+	other := gzipOf(t, []byte(`{"etcdVersion": "3.6.16"}`)) // an archive that is not a snapshot
 
 	return []layout{
 		{
@@ -103,7 +103,7 @@ func layouts(t *testing.T, snapshot []byte) []layout {
 			timeFromName: "unix",
 			files: func(at time.Time) files {
 				all := files{fmt.Sprintf("v2/Full-00000000-00004711-%d.gz", at.Unix()): gzipped}
-				for i := range int64(288) {
+				for i := range int64(288) { // a day of incremental snapshots, one per 5 minutes
 					all[fmt.Sprintf("v2/Incr-00004712-00004800-%d.gz", at.Unix()+i)] = other
 				}
 				return all
@@ -127,7 +127,8 @@ func layouts(t *testing.T, snapshot []byte) []layout {
 			zone:         "Asia/Tokyo",
 			files: func(at time.Time) files {
 				dir := at.Format("etcd-2006-01-02_15:04:05/")
-				return files{dir + "snapshot.db": snapshot, dir + "member/snap/db": snapshot[:len(snapshot)-32]}
+				const checksumBytes = 32 // a copy of the database file lacks the snapshot's SHA-256
+				return files{dir + "snapshot.db": snapshot, dir + "member/snap/db": snapshot[:len(snapshot)-checksumBytes]}
 			},
 		},
 		{
@@ -152,8 +153,8 @@ func layouts(t *testing.T, snapshot []byte) []layout {
 	}
 }
 
-// TestMinIO monitors the layout of each backup tool twice: with the default settings, and with the
-// time taken from the file names. Finally it makes the object store hang.
+// TestMinIO monitors each backup tool's layout twice: once with the default settings and once with
+// backup times taken from the file names. Finally, it makes the object store hang.
 func TestMinIO(t *testing.T) {
 	server, client := startMinIO(t)
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -238,7 +239,7 @@ func startMinIO(t *testing.T) (*child.Process, *minio.Client) {
 	return server, client
 }
 
-// upload writes the backups of a layout, and returns the number of objects.
+// upload uploads a layout's backups and returns the number of objects.
 func upload(t *testing.T, client *minio.Client, l layout, newest time.Time) int {
 	t.Helper()
 	zone, err := time.LoadLocation(l.zone)

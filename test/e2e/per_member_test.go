@@ -44,6 +44,7 @@ func TestExporterPerMember(t *testing.T) {
 		exporters = append(exporters, startExporter(t, config, "--collector.hash", "--collector.writers"))
 	}
 
+	// onlyOneCounts returns a check that exporters[chosen] is the only exporter that counts keys.
 	onlyOneCounts := func(chosen int) func() error {
 		return func() error {
 			var errs []error

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// TestReport creates a report while one member hangs, one has an expired certificate, and an
-// endpoint refuses connections. It creates another one after all members have been killed.
+// TestReport creates a report while one member hangs, another has an expired certificate, and an
+// endpoint refuses connections. It creates a second report after all members have been killed.
 func TestReport(t *testing.T) {
 	t.Parallel()
 	const (
@@ -88,8 +88,8 @@ func TestReport(t *testing.T) {
 	checkReport(`"state": "critical"`, `"alert": "EtcdQuorumLost"`, `"name": "monday.db"`)
 }
 
-// TestReportKeyNames puts private text into every segment of a key, into prefixes that can and
-// cannot be counted, and into a restore drill result. None of it may appear in the report.
+// TestReportKeyNames puts private text in every segment of a key, in both readable and forbidden
+// prefixes, and in a restore drill result. The text must not appear anywhere in the report.
 func TestReportKeyNames(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})

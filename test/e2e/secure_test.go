@@ -49,7 +49,7 @@ func TestCertificates(t *testing.T) {
 		"--etcd.cert-file="+cert,
 		"--etcd.key-file="+key,
 	)
-	for range 2 {
+	for range 2 { // the second scrape must not log the failures again
 		s := e.scrape(t, "/metrics")
 		check(t,
 			s.up(good),
@@ -87,7 +87,8 @@ func TestCertificates(t *testing.T) {
 	testClientTLSFlags(t, l, good)
 }
 
-// testClientTLSFlags starts exporters with right and wrong TLS flags for a member with a valid certificate.
+// testClientTLSFlags starts exporters with correct and incorrect TLS flags. The member at url has a valid
+// certificate.
 func testClientTLSFlags(t *testing.T, l *lab.Lab, url string) {
 	e := startExporter(t, append(flagsFor(l, url), "--etcd.server-name=localhost")...)
 	check(t, e.scrape(t, "/metrics").up(url))
@@ -160,7 +161,7 @@ func testAuth(t *testing.T, version string) {
 	accepted := func() error { return e.scrape(t, "/probe?cluster=good").up(url) }
 	refused := func(cluster string) error {
 		s := e.scrape(t, "/probe?cluster="+cluster)
-		if version == "3.4.23" { // this version only requires authentication for keys
+		if version == "3.4.23" { // 3.4 requires authentication only for access to keys
 			return errors.Join(
 				s.at(url, "endpoint_up 1", `endpoint_healthy{check="serializable_read"} 0`),
 				s.has("cluster_voters_healthy 0"),
@@ -169,7 +170,7 @@ func testAuth(t *testing.T, version string) {
 		return s.down(url, "auth")
 	}
 
-	// Every cluster finishes its first scrape before authentication is enabled.
+	// Finish the first scrape of every cluster before enabling authentication.
 	for _, cluster := range e.discoveredLabels(t, "cluster") {
 		must(t, e.scrape(t, "/probe?cluster="+cluster).up(url))
 	}
@@ -193,7 +194,7 @@ func testAuth(t *testing.T, version string) {
 	check(t, refused("wrong_password"), refused("no_user"))
 
 	// Authenticate writes a raft entry, so the exporter requests only one token per connection.
-	// The check is repeated because a new member also writes a few entries of its own.
+	// The check is retried because a new member also writes a few entries of its own.
 	await(t, "scrapes write no raft entries", func() error {
 		before := scrapeMember(t, l, l.Member(0))
 		for range 20 {
@@ -245,7 +246,7 @@ func TestAuthByCertificate(t *testing.T) {
 	s := e.scrape(t, "/metrics")
 	check(t, s.up(url), s.failing(), s.has("exporter_rpc_errors_total none"))
 
-	// A trusted certificate without a matching user may do everything except read keys.
+	// A client with a trusted certificate but no matching user may do everything except read keys.
 	s = startExporter(t, append(flagsFor(l, url), "--no-collector.keyspace")...).scrape(t, "/metrics")
 	check(t, s.up(url), s.failing("compaction"))
 }

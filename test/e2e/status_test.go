@@ -28,12 +28,12 @@ const (
 	exitUnknown
 )
 
-// timeoutText matches the ways in which a command reports that etcd or the exporter was too slow.
+// timeoutText matches the messages that a command prints when etcd or the exporter is too slow.
 var timeoutText = regexp.MustCompile(`down: timeout|timed out|not finished within|[Dd]eadline ?[Ee]xceeded|waiting for a CPU`)
 
-// runStatus runs the status command, checks its exit status and that its output matches every
-// pattern, and returns the output. It only retries a run that reports a timeout, which can happen on
-// a busy machine. Even such a run must not call an unhealthy cluster healthy.
+// runStatus runs the status command and returns its output. The command must exit with status want,
+// and its output must match every pattern. A run is retried only if it reports a timeout, which can
+// happen on a busy machine. Even then, the command must not call an unhealthy cluster healthy.
 func runStatus(t *testing.T, args []string, want int, patterns ...string) string {
 	t.Helper()
 
@@ -62,7 +62,8 @@ func runStatus(t *testing.T, args []string, want int, patterns ...string) string
 	return r.stdout
 }
 
-// awaitBytesInUse waits until the first member has committed its writes and reports at least that size.
+// awaitBytesInUse waits until the first member has committed its writes and reports at least size bytes
+// in use.
 func awaitBytesInUse(t *testing.T, l *lab.Lab, size int64) {
 	t.Helper()
 	client, err := l.Client()
@@ -80,7 +81,7 @@ func awaitBytesInUse(t *testing.T, l *lab.Lab, size int64) {
 	})
 }
 
-// TestStatus follows a healthy cluster until it has lost all of its members.
+// TestStatus runs the status command against a healthy cluster, and again as the members fail.
 func TestStatus(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{})
@@ -101,8 +102,9 @@ func TestStatus(t *testing.T) {
 		"300 under /registry/: events 200",
 		"% pods",
 	)
+	const screenColumns, screenRows = 100, 24
 	for line := range strings.SplitSeq(text, "\n") {
-		if utf8.RuneCountInString(line) > 100 || strings.Count(text, "\n") > 24 {
+		if utf8.RuneCountInString(line) > screenColumns || strings.Count(text, "\n") > screenRows {
 			t.Fatalf("the output does not fit on a screen: %q", line)
 		}
 	}
@@ -116,7 +118,7 @@ func TestStatus(t *testing.T) {
 			}
 		}
 	}
-	// The check is repeated because a new cluster writes its version to the raft log.
+	// The check is retried because a new cluster writes its version to the raft log.
 	await(t, "status writes no raft entry", func() error {
 		var before, after summary
 		must(t, json.Unmarshal([]byte(runStatus(t, with("--output=json"), exitHealthy)), &before))
@@ -147,7 +149,7 @@ func TestStatus(t *testing.T) {
 	runStatus(t, flags, exitCritical, "No endpoint is responding", "Quorum +unknown", "Largest +unknown")
 }
 
-// TestStatusLargeObjects stores a few large objects among many small ones, and then adds old revisions.
+// TestStatusLargeObjects stores a few large objects among many small objects and then adds old revisions.
 func TestStatusLargeObjects(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -160,6 +162,7 @@ func TestStatusLargeObjects(t *testing.T) {
 		must(t, err)
 	}
 
+	// The keys contain a terminal escape sequence and a right-to-left override, which status must escape.
 	for i := range 6 {
 		put(fmt.Sprintf("/registry/example.com/reports/ci/\x1b[2J\u202e%d", i))
 	}
@@ -176,7 +179,8 @@ func TestStatusLargeObjects(t *testing.T) {
 	runStatus(t, flags, exitHealthy, `Largest +live keys do not account for about \d\d MiB of the space in use.\s+Possible\s+causes:\s+old\s+revisions`)
 }
 
-// TestStatusScatteredObjects stores one large object in a few of many namespaces, where sampling would miss it.
+// TestStatusScatteredObjects hides a single large object in every fifth namespace, where sampling would
+// miss it.
 func TestStatusScatteredObjects(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -187,6 +191,7 @@ func TestStatusScatteredObjects(t *testing.T) {
 		var puts []clientv3.Op
 		for i := range 50 {
 			value := "x"
+			// The large object has a different position in each namespace.
 			if namespace%5 == 0 && i == 10+namespace/5 {
 				value = strings.Repeat("x", 1<<20)
 			}

@@ -25,7 +25,7 @@ func within(t *testing.T, limit time.Duration, what string, f func()) {
 	}
 }
 
-// TestTimingFailures checks that failed members delay neither scrapes nor a reload or shutdown.
+// TestTimingFailures checks that failed members do not delay a scrape, a reload, or a shutdown.
 func TestTimingFailures(t *testing.T) {
 	const (
 		scrapeTimeout = 2 * time.Second
@@ -75,12 +75,12 @@ func TestTimingFailures(t *testing.T) {
 	for _, m := range l.Members() {
 		must(t, m.Kill())
 	}
-	e.scrape(t, "/metrics") // may join the scrape that the reload has started
+	e.scrape(t, "/metrics") // not timed because it may join the scrape that the reload started
 	within(t, promptly, "a scrape with only dead members", func() { e.scrape(t, "/metrics") })
 }
 
-// TestTimingDefragmenting checks that every scrape that times out during a defragmentation reports
-// that reason, even if the defragmentation finishes before the scrape does.
+// TestTimingDefragmenting checks that every scrape that times out during a defragmentation reports the
+// reason "defragmenting", even if the defragmentation finishes before the scrape does.
 func TestTimingDefragmenting(t *testing.T) {
 	l := startLab(t, lab.Options{Version: "3.6.16", Members: 1, Fsync: true})
 	must(t, l.Load(t.Context(), lab.LoadOptions{Keys: 1500, ValueBytes: 120_000}))

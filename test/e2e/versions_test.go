@@ -19,7 +19,7 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// endpointMetrics lists the metrics that every endpoint has while it is up, in sorted order.
+// endpointMetrics is the sorted list of metrics that every endpoint has while it is up.
 var endpointMetrics = []string{
 	"certificate_not_after_timestamp_seconds",
 	"certificate_not_before_timestamp_seconds",
@@ -55,7 +55,7 @@ var agreeingVoters = []string{
 	`cluster_views{of="cluster_id"} 1`,
 }
 
-// healthyCluster is what the exporter reports if these voters are the only members.
+// healthyCluster is what the exporter reports when three agreeing voters are the only members.
 var healthyCluster = append([]string{
 	`cluster_members{role="voter"} 3`,
 	`cluster_members{role="learner"} 0`,
@@ -67,8 +67,11 @@ var healthyCluster = append([]string{
 const (
 	smallQuota = 16 << 20
 	quota      = 64 << 20
-	// requestsPerEndpoint is the most that one scrape may send, counting both gRPC and HTTP.
+	// requestsPerEndpoint is the maximum number of gRPC and HTTP requests that a scrape may send to
+	// one endpoint.
 	requestsPerEndpoint = 6
+	// responseBytesPerEndpoint is the maximum size of one endpoint's gRPC responses to a scrape.
+	responseBytesPerEndpoint = 4096
 )
 
 // TestVersions takes a cluster of every etcd version through its life cycle.
@@ -135,7 +138,7 @@ func testHealthy(t *testing.T, l *lab.Lab, e *exporter, version string) {
 	if n := s.sum("endpoint_is_leader"); n != 1 {
 		t.Errorf("%v leaders, want 1", n)
 	}
-	if n := len(s.find("alarm_active")); n != 6 {
+	if n := len(s.find("alarm_active")); n != 6 { // NOSPACE and CORRUPT for each of three members
 		t.Errorf("%d alarm series, want 6", n)
 	}
 	for role, want := range map[string]int{"server": 3, "peer": 3, "client": 1, "issuer": 1} {
@@ -184,8 +187,8 @@ func checkHealthyMember(t *testing.T, s *metrics, m *lab.Member, version string,
 	}
 }
 
-// testOtherPorts first uses http:// for a TLS port, to which each version responds differently. It
-// then omits the separate HTTP port of the third member from the configuration.
+// testOtherPorts first uses http:// for a TLS port, a mistake to which each etcd version responds
+// differently. It then leaves the third member's separate HTTP port out of the configuration.
 func testOtherPorts(t *testing.T, l *lab.Lab, version string) {
 	plain := strings.Replace(l.Endpoints()[0], "https", "http", 1)
 	e := startExporter(t, "--etcd.endpoints="+plain)
@@ -196,7 +199,7 @@ func testOtherPorts(t *testing.T, l *lab.Lab, version string) {
 
 	wantQuota := fmt.Sprint(quota)
 	wantFailing := []string{"clock"}
-	if version < "3.6" { // Status only includes the quota since 3.6
+	if version < "3.6" { // before 3.6, Status does not include the quota
 		wantQuota = "none"
 		wantFailing = []string{"clock", "status"}
 	}
@@ -212,17 +215,18 @@ func testOtherPorts(t *testing.T, l *lab.Lab, version string) {
 	})
 }
 
-// testCost compares etcd's own counters before and after a number of scrapes.
+// testCost measures the load that scrapes put on etcd by comparing etcd's own counters before and after
+// a series of scrapes.
 func testCost(t *testing.T, l *lab.Lab, e *exporter) {
 	t.Helper()
 	client, err := l.Client()
 	must(t, err)
 
-	// Store a large value in the probe key, to check that scrapes do not transfer it.
+	// Store a large value in the probe key to check that scrapes do not transfer the value.
 	_, err = client.Put(t.Context(), "health", strings.Repeat("x", 100_000))
 	must(t, err)
 
-	// The measurement is repeated because etcd occasionally writes an entry of its own, and because
+	// The measurement is retried because etcd occasionally writes a raft entry of its own and because
 	// key counts send requests in the background.
 	const scrapes = 20
 	await(t, "scrapes are cheap", func() error {
@@ -243,7 +247,7 @@ func testCost(t *testing.T, l *lab.Lab, e *exporter) {
 			httpRequests := max(0, increase("promhttp_metric_handler_requests_total")-1)
 			requests := (increase("grpc_server_started_total")+httpRequests)/scrapes + 1
 			sent := increase("etcd_network_client_grpc_sent_bytes_total") / scrapes
-			if requests < 2 || requests > requestsPerEndpoint || sent > 4096 {
+			if requests < 2 || requests > requestsPerEndpoint || sent > responseBytesPerEndpoint {
 				return fmt.Errorf("%s: %.1f requests and %.0f bytes per scrape", m.Name(), requests, sent)
 			}
 			if n := increase("etcd_server_proposals_committed_total"); n != 0 {
@@ -277,7 +281,7 @@ func testCompaction(t *testing.T, l *lab.Lab, e *exporter) {
 	}
 }
 
-// testNoSpace fills the member with the small quota.
+// testNoSpace writes until the member with the small quota raises the NOSPACE alarm, and then recovers.
 func testNoSpace(t *testing.T, l *lab.Lab, e *exporter) {
 	must(t, l.FillToNoSpace(t.Context()))
 	active := fmt.Sprintf(`alarm_active{member=%q,alarm="NOSPACE"} 1`, l.Member(1).Name())
@@ -298,7 +302,7 @@ func testNoSpace(t *testing.T, l *lab.Lab, e *exporter) {
 	}
 }
 
-// testQuorumLost kills two of three members, then the last, then restarts all.
+// testQuorumLost kills two of the three members, then kills the third, and finally restarts all three.
 func testQuorumLost(t *testing.T, l *lab.Lab, e *exporter) {
 	urls := l.Endpoints()
 	lost := []string{
@@ -336,7 +340,7 @@ func testQuorumLost(t *testing.T, l *lab.Lab, e *exporter) {
 	check(t, e.recovers(t, urls...), e.scrape(t, "/metrics").has(healthyCluster...))
 }
 
-// testMembership adds a learner, and a voter that is never started.
+// testMembership adds a learner and then a voter that is never started.
 func testMembership(t *testing.T, l *lab.Lab, e *exporter) {
 	learner, err := l.AddLearner(t.Context())
 	must(t, err)

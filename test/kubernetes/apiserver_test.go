@@ -129,8 +129,8 @@ func (a *apiServer) ready() error {
 	return err
 }
 
-// expectHealthy fails the test if the API server is not ready, or if it logged an error that
-// points to missing history or missing previous values in etcd.
+// expectHealthy fails the test if the API server is not ready, has panicked, or has logged an error
+// that points to missing history or missing previous values in etcd.
 func (a *apiServer) expectHealthy(t testing.TB) {
 	t.Helper()
 	must(t, a.ready())
@@ -303,7 +303,7 @@ func (a *apiServer) writeEvents(t testing.TB, name string, n int) {
 	group.SetLimit(16)
 
 	for i := range n {
-		namespace := fmt.Sprintf("team-%02d", min(i%12, i%5))
+		namespace := fmt.Sprintf("team-%02d", min(i%12, i%5)) // favors the lower numbers
 		group.Go(func() error {
 			_, err := a.CoreV1().Events(namespace).Create(t.Context(), &corev1.Event{
 				ObjectMeta:     metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("%s-%05d", name, i)},
@@ -322,7 +322,8 @@ func (a *apiServer) writeEvents(t testing.TB, name string, n int) {
 	must(t, group.Wait())
 }
 
-// awaitEventCounts waits until the exporter's event counts match the API server's, and returns the total.
+// awaitEventCounts waits until the exporter's event counts match the API server's. It returns the total
+// number of events.
 func (i *installation) awaitEventCounts(a *apiServer) (total int) {
 	i.t.Helper()
 	list, err := a.CoreV1().Events("").List(i.t.Context(), metav1.ListOptions{})
@@ -384,7 +385,7 @@ func TestAPIServerEvents(t *testing.T) {
 	i.remediate("EtcdKeysFlood")
 	a.expectAlertMetrics(t)
 	if left := i.awaitEventCounts(a); left != newEvents {
-		t.Errorf("%d events are left, want the %d new ones", left, newEvents)
+		t.Errorf("%d events are left, want only the %d new events", left, newEvents)
 	}
 
 	rest, err := a.CoreV1().Events("").List(t.Context(), metav1.ListOptions{Continue: first.Continue})
@@ -474,8 +475,8 @@ func TestAPIServerNoSpace(t *testing.T) {
 	a.expectHealthy(t)
 }
 
-// TestAPIServerEventFlood fills etcd with events. The shipped policy deletes some of them and
-// compacts again. An open watch must receive every delete.
+// TestAPIServerEventFlood fills etcd with events. To recover, the shipped policy deletes some of the
+// events and compacts a second time. An open watch must receive every delete.
 func TestAPIServerEventFlood(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
 	a := newAPIServer(t, w)
@@ -516,6 +517,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 		t.Fatal("the recovery did not delete any events")
 	}
 
+	// The event created after the recovery marks the end of the deletes.
 	for change := nextChange(); !strings.HasPrefix(change, "ADDED"); change = nextChange() {
 		delete(missing, change)
 	}
@@ -525,7 +527,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 	a.expectHealthy(t)
 }
 
-// awaitNoSpace calls write until it fails, and expects the failure to be caused by a full database.
+// awaitNoSpace calls write until it fails. It stops the test unless the cause is a full database.
 func awaitNoSpace(t *testing.T, write func() error) {
 	t.Helper()
 	var err error
@@ -537,8 +539,9 @@ func awaitNoSpace(t *testing.T, write func() error) {
 	}
 }
 
-// follow reads a watch in the background. next returns the next change, such as "ADDED name". For a
-// ConfigMap, the version from its data is appended. next fails the test if the watch ends or stalls.
+// follow reads a watch in the background. The returned function yields the next change, such as
+// "ADDED name", and fails the test if the watch ends or stalls. For a ConfigMap, the change ends with
+// the value of the "version" key.
 func follow(t *testing.T, updates watch.Interface) (next func() string) {
 	t.Cleanup(updates.Stop)
 	changes := make(chan string, 100_000)

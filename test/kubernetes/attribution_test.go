@@ -57,13 +57,13 @@ type writeKind struct {
 	name       string
 	prepare    []apiRequest
 	round      []apiRequest
-	minCorrect int // percentage of requests that must be attributed; the rest may be unknown
+	minCorrect int // percentage of requests that must be attributed correctly; others may be unknown
 }
 
 // apiRequest is a request that is sent on behalf of a field manager.
 type apiRequest struct {
 	manager string
-	verb    string // create, patch, merge (a strategic merge patch), apply or delete
+	verb    string // create, patch, merge (a strategic merge patch), apply, or delete
 	path    string
 	body    string
 }
@@ -139,7 +139,8 @@ func writeKinds() []writeKind {
 			{"keda", "patch", shopDeployments + "/scale/scale", `{"spec": {"replicas": 4}}`},
 			{"argocd", "patch", shopDeployments + "/scale", `{"spec": {"replicas": 1}}`},
 		}},
-		// Scaling to zero removes the field. Once it has no owner, the scale subresource records no manager.
+		// Scaling to zero removes the replicas field. Once the field has no owner, the scale subresource
+		// records no manager.
 		{name: "scale to zero and back", prepare: deployment("zero"), round: []apiRequest{
 			{"hpa", "patch", shopDeployments + "/zero/scale", `{"spec": {"replicas": 2}}`},
 			{"keda", "patch", shopDeployments + "/zero/scale", `{"spec": {"replicas": 0}}`},
@@ -244,7 +245,8 @@ func TestAPIServerAttribution(t *testing.T) {
 			}
 		}
 
-		// One request can cause two writes, as the final deletion of a pod does.
+		// Compare with the number of requests, not writes, because one request can cause two writes, as a
+		// pod's final deletion does.
 		if requests := attributionRounds * len(kind.round); 100*right < kind.minCorrect*requests {
 			t.Errorf("%s: only %d of %d requests were attributed", kind.name, right, requests)
 		}
@@ -269,7 +271,7 @@ func (a *apiServer) writeRounds(t *testing.T, member *etcd.Client, round []apiRe
 	next := first
 	for i := range attributionRounds {
 		for _, r := range round {
-			a.sendAs(t, r, 10+i) // always two digits
+			a.sendAs(t, r, 10+i) // the renewTime timestamp needs $i to have two digits
 			for last := revision(); next <= last; next++ {
 				managers[next] = r.manager
 			}

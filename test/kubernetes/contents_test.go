@@ -19,8 +19,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestAPIServerContents compares the usage report for a snapshot with the objects that the API server
-// lists. Only the second API server encrypts Secrets.
+// TestAPIServerContents compares a snapshot's usage report with the objects that the API server lists.
+// It writes Secrets through two API servers, and only the second encrypts them.
 func TestAPIServerContents(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
 	a := newAPIServer(t, w)
@@ -57,7 +57,7 @@ resources:
 	}
 	_, err := a.CoreV1().ConfigMaps("shop").Create(t.Context(), large, metav1.CreateOptions{})
 	must(t, err)
-	for i := range 2 { // leave old revisions
+	for i := range 2 { // each update leaves an old revision behind
 		large.Labels = map[string]string{"n": fmt.Sprint(i)}
 		_, err := a.CoreV1().ConfigMaps("shop").Update(t.Context(), large, metav1.UpdateOptions{})
 		must(t, err)

@@ -36,11 +36,11 @@ type floodRunbook struct {
 	remove        string
 
 	dir        string
-	kubectl    string // definition of a shell function that stands in for kubectl
-	sawNoSpace atomic.Bool
+	kubectl    string      // definition of a shell function that stands in for kubectl
+	sawNoSpace atomic.Bool // a kubectl call has failed because the database is full
 }
 
-// newFloodRunbook reads the commands from the runbook. They run with a fake kubectl that
+// newFloodRunbook reads the commands from the runbook. The commands run against a fake kubectl that
 // supports only `apply -f` and `delete -f`.
 func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
 	t.Helper()
@@ -106,8 +106,8 @@ func (a *apiServer) remove(t *testing.T, document []byte) error {
 	return request.Do(t.Context()).Error()
 }
 
-// creators returns, for each kind, a function that creates one object. The objects have a forged
-// creation time that is later than the expiry of any policy.
+// creators returns, for each kind, a function that creates one object. Each object claims a creation
+// time far in the future, which must not let it bypass a policy that has yet to expire.
 func (a *apiServer) creators(t *testing.T, namespace string) map[string]func() error {
 	const future = `creationTimestamp: "2200-01-01T00:00:00Z"`
 	post := func(api, resource, fields string) func() error {
@@ -133,7 +133,8 @@ func (a *apiServer) creators(t *testing.T, namespace string) map[string]func() e
 	}
 }
 
-// rejectedUntil returns the expiry time from the policy's rejection. Any other result is an error.
+// rejectedUntil parses the policy's expiry time from the result of a rejected request. It returns an
+// error if the policy did not reject the request.
 func rejectedUntil(result error) (time.Time, error) {
 	if !apierrors.IsForbidden(result) {
 		return time.Time{}, errors.Join(errors.New("the policy did not reject the object"), result)
@@ -143,7 +144,7 @@ func rejectedUntil(result error) (time.Time, error) {
 	return time.Parse(time.RFC3339, end)
 }
 
-// awaitRejection creates objects until the policy rejects one, and returns the policy's expiry time.
+// awaitRejection creates objects until the policy rejects a request. It returns the policy's expiry time.
 func awaitRejection(t *testing.T, create func() error) (end time.Time) {
 	t.Helper()
 	must(t, stack.Await(t.Context(), time.Minute, "the flood stops", func() (err error) {
@@ -153,7 +154,8 @@ func awaitRejection(t *testing.T, create func() error) (end time.Time) {
 	return end
 }
 
-// expectOnlyRejected checks that only the kinds with the given prefix are rejected, and only in the shop namespace.
+// expectOnlyRejected checks that the policy rejects only the kinds whose names start with prefix, and
+// only in the shop namespace.
 func (a *apiServer) expectOnlyRejected(t *testing.T, prefix string) {
 	t.Helper()
 	for _, namespace := range []string{"shop", "other"} {
@@ -179,7 +181,7 @@ spec:
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
 `
 
-// TestAPIServerStopFlood follows the EtcdKeysFlood runbook, for a custom resource and for Events.
+// TestAPIServerStopFlood follows the EtcdKeysFlood runbook for a custom resource and then for Events.
 func TestAPIServerStopFlood(t *testing.T) {
 	a := newAPIServer(t, newWorld(t, lab.Options{Members: 1}))
 	r := newFloodRunbook(t, a)
@@ -213,7 +215,8 @@ func TestAPIServerStopFlood(t *testing.T) {
 	_, err = events.Update(t.Context(), old, metav1.UpdateOptions{})
 	must(t, err, events.Delete(t.Context(), old.Name, metav1.DeleteOptions{}))
 
-	// With a shorter duration, no request is accepted before the expiry and none is rejected after it.
+	// Shorten the policy to see it expire. It must reject every request before its expiry time and none
+	// afterward.
 	must(t, r.run(t, r.chooseEvents, "seconds=30", r.write, r.apply))
 	must(t, stack.Await(t.Context(), 2*time.Minute, "the policy expires", func() error {
 		sent := time.Now()
@@ -233,7 +236,7 @@ func TestAPIServerStopFlood(t *testing.T) {
 		t.Errorf("the policy expired %s early", time.Until(end))
 	}
 	t.Logf("the first Event was accepted %s after the policy expired", time.Since(end))
-	a.expectOnlyRejected(t, "nothing")
+	a.expectOnlyRejected(t, "nothing") // no kind has this prefix
 }
 
 // TestAPIServerStopFloodNoSpace starts applying the policy while the NOSPACE alarm is active. The

@@ -2,7 +2,7 @@
 
 // Package kubernetes tests the manifests and the Helm chart in deploy/. It decodes them with the
 // Kubernetes API types and runs the exporter and the remediator the way their pods would. It also
-// runs every documented Prometheus and Alertmanager setup, including the ones without Kubernetes.
+// runs every documented Prometheus and Alertmanager setup, including setups without Kubernetes.
 package kubernetes
 
 import (
@@ -19,7 +19,7 @@ var (
 	root   = filepath.Join("..", "..")
 	deploy = filepath.Join(root, "deploy")
 
-	programs string // directory with copies of the binaries that the pods' users can read
+	programs string // directory with copies of the binaries, readable by the pods' users
 )
 
 func TestMain(m *testing.M) {

@@ -42,7 +42,7 @@ func TestManifests(t *testing.T) {
 	}
 }
 
-// selectWorkloads returns the workloads whose pods have these labels.
+// selectWorkloads returns the names of the workloads whose pods match a label selector.
 func (o *objects) selectWorkloads(selector map[string]string) (names []string) {
 	for name, pod := range o.pods {
 		if labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
@@ -57,7 +57,8 @@ func expectRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 	t.Helper()
 
 	hasSeccomp := pod.SecurityContext.SeccompProfile.Type == corev1.SeccompProfileTypeRuntimeDefault
-	if *pod.AutomountServiceAccountToken || pod.HostPID || pod.HostIPC || !hasSeccomp {
+	sharesHostNamespaces := pod.HostPID || pod.HostIPC
+	if *pod.AutomountServiceAccountToken || sharesHostNamespaces || !hasSeccomp {
 		t.Errorf("%s is not restricted: %+v", name, pod)
 	}
 
@@ -70,7 +71,7 @@ func expectRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 	}
 }
 
-// expectSafeMounts checks that a pod cannot read CA keys, can only write to its own directories on
+// expectSafeMounts checks that a pod cannot read CA keys, can write only to its own directories on
 // the node, and runs as root only if it mounts files from the node.
 func expectSafeMounts(t *testing.T, name string, pod corev1.PodSpec) {
 	t.Helper()
@@ -114,8 +115,8 @@ func TestPlainManifests(t *testing.T) {
 	}
 }
 
-// TestChart runs `helm lint --strict` and checks that the chart renders the same after
-// `helm package`, which resolves its symbolic links.
+// TestChart runs `helm lint --strict` and checks that the chart renders the same manifests after
+// `helm package`, which resolves the chart's symbolic links.
 func TestChart(t *testing.T) {
 	values, err := chartutil.ReadValuesFile(filepath.Join(chartDir, "ci", "gitops-values.yaml"))
 	must(t, err)
@@ -207,17 +208,19 @@ func TestOperatorLabels(t *testing.T) {
 	}
 }
 
-// TestWebhooks checks that Alertmanager sends the alerts that policies match to the remediator on
+// TestWebhooks checks that when an alert matches a policy, Alertmanager sends it to the remediator on
 // every control plane node.
 func TestWebhooks(t *testing.T) {
 	for _, test := range []struct {
+		name   string
 		set    string
 		hosts  []string
-		routed string
+		routed string // one of the alerts that the route must match
 	}{
-		{hosts: []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, routed: "EtcdAlarmNoSpace"},
-		{set: ",nodeAddresses={fd00::1}", hosts: []string{"[fd00::1]"}, routed: "EtcdQuorumLost"},
+		{name: "node addresses from the cluster", hosts: []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, routed: "EtcdAlarmNoSpace"},
+		{name: "IPv6 address", set: ",nodeAddresses={fd00::1}", hosts: []string{"[fd00::1]"}, routed: "EtcdQuorumLost"},
 		{
+			name: "custom matcher",
 			set: ",nodeAddresses={10.1.0.1},backups.directory=/backups," +
 				`remediator.policies.backup.matchers={alertname="EtcdBackupStale"}`,
 			hosts:  []string{"10.1.0.1"},
@@ -232,11 +235,11 @@ func TestWebhooks(t *testing.T) {
 		}
 		slices.Sort(hosts)
 		if !slices.Equal(hosts, test.hosts) {
-			t.Errorf("%s: the webhooks are at %v, want %v", test.set, hosts, test.hosts)
+			t.Errorf("%s: the webhooks are at %v, want %v", test.name, hosts, test.hosts)
 		}
 
 		if names := spec.Route.Matchers[0].Value; !slices.Contains(strings.Split(names, "|"), test.routed) {
-			t.Errorf("%s: the route matches %s", test.set, names)
+			t.Errorf("%s: the route matches %s", test.name, names)
 		}
 	}
 }
@@ -267,7 +270,7 @@ func TestPolicyFields(t *testing.T) {
 }
 
 // TestNewClusterRestartsNothing checks that adding a cluster to the fleet leaves all pod templates
-// unchanged, so that Kubernetes does not replace any pods.
+// unchanged so that Kubernetes does not replace any pods.
 func TestNewClusterRestartsNothing(t *testing.T) {
 	const set = "remediator.enabled=true,fleet.enabled=true,fleet.shards=2,fleet.remediate=true"
 	before := decode(t, kubeadm(t, true).helm(t, set).manifests)
@@ -294,7 +297,7 @@ func TestDrillImage(t *testing.T) {
 	}
 }
 
-// TestInvalidValues checks that the chart rejects invalid values with an error that names the value.
+// TestInvalidValues checks that the chart rejects an invalid value with an error that points to it.
 func TestInvalidValues(t *testing.T) {
 	for set, want := range map[string]string{
 		"exporter.port=https":                                       "port",
@@ -329,7 +332,8 @@ func TestInvalidValues(t *testing.T) {
 	}
 }
 
-// TestSchemaFields checks that the schema accepts every configuration field that a value can set.
+// TestSchemaFields checks that values.schema.json accepts every documented configuration field, except
+// for the fields that the chart sets itself.
 func TestSchemaFields(t *testing.T) {
 	var schema mapping
 	must(t, json.Unmarshal(read(t, filepath.Join(chartDir, "values.schema.json")), &schema))

@@ -15,11 +15,11 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-// This file stands in for kubectl, Helm, the kubelet and prometheus-operator. It turns commands and
+// This file stands in for kubectl, Helm, the kubelet, and prometheus-operator. It turns commands and
 // manifests into running processes and into Prometheus and Alertmanager configuration.
 
-// useKubePrometheusStack applies the documented kube-prometheus-stack values to an Alertmanager that
-// groups by namespace, as it does in that chart.
+// useKubePrometheusStack applies the documented kube-prometheus-stack values. Like that chart, it makes
+// Alertmanager group alerts by namespace.
 func (s *setup) useKubePrometheusStack() {
 	words := strings.Fields(s.block("docs/alerting.md", "helm upgrade kube-prometheus-stack"))
 	values := parseYAML(s.t, readRepoFile(s.t, words[len(words)-1]))
@@ -41,7 +41,7 @@ func (s *setup) addKubeEtcdJob(addresses ...string) {
 	s.jobs["kube-etcd"] = mapping{"static_configs": targets}
 }
 
-// install simulates the kubectl and helm commands in a code block, in a cluster with the operator.
+// install simulates running a code block's kubectl and helm commands in a cluster that has the operator.
 func (s *setup) install(block string) {
 	for line := range strings.Lines(strings.ReplaceAll(block, "\\\n", "")) {
 		words := strings.Fields(line)
@@ -97,11 +97,12 @@ func (s *setup) installWithoutOperator(set string) {
 
 	saveCommand := regexp.MustCompile(`(?m)^kubectl -n etcdops get (\w+) (\S+) -o 'jsonpath=\{\.data\.(\S+)\}'.* >(\S+)$`)
 	for _, found := range saveCommand.FindAllStringSubmatch(rendered.notes, -1) {
+		kind, name, file := found[1], found[2], found[4]
 		key := strings.ReplaceAll(found[3], `\.`, ".")
-		if found[1] == "secret" {
-			s.write(found[4], s.secret(found[2], key))
-		} else { // the test scales the rule timers in this directory
-			s.write("alerts/"+key+".yaml", s.objects.configs[found[2]].Data[key])
+		if kind == "secret" {
+			s.write(file, s.secret(name, key))
+		} else { // rules go in alerts/, where the test scales their timers
+			s.write("alerts/"+key+".yaml", s.objects.configs[name].Data[key])
 		}
 	}
 
@@ -230,7 +231,7 @@ func (s *setup) translate(spec mapping) mapping {
 	return config
 }
 
-// translateValue renames fields, and replaces references to Secrets with their content.
+// translateValue renames fields and replaces each reference to a Secret with the value that it refers to.
 func (s *setup) translateValue(value any) any {
 	if secret := field[mapping](value, "secret"); secret != nil {
 		value = secret

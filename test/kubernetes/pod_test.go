@@ -18,8 +18,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// world is a Kubernetes cluster before the chart is installed. It consists of etcd, with one node per
-// member, and the Secrets that the examples expect.
+// world is a Kubernetes cluster before the chart is installed. It has an etcd cluster with one member
+// per node, as well as the Secrets that the examples expect.
 type world struct {
 	lab     *lab.Lab
 	metrics []string                     // the address that replaces 127.0.0.1:2381 on each node
@@ -57,7 +57,7 @@ func (w *world) secret(o *objects, name string) map[string][]byte {
 	return w.secrets[name]
 }
 
-// kubeadmFile returns the content of a file on a node. Each node runs the member with the same index.
+// kubeadmFile returns the contents of a file that kubeadm writes on a node. Node i runs member i.
 func (w *world) kubeadmFile(t testing.TB, node int, name string) []byte {
 	t.Helper()
 	switch filepath.Base(name) {
@@ -139,6 +139,7 @@ func (p *pod) mount(volume corev1.Volume, path string) {
 		p.writeConfigMap(path, volume.ConfigMap.Name)
 	case volume.DownwardAPI != nil:
 		for _, item := range volume.DownwardAPI.Items {
+			// The field path has the form metadata.annotations['NAME'].
 			annotation := strings.Split(item.FieldRef.FieldPath, "'")[1]
 			p.write(filepath.Join(path, item.Path), []byte(p.onHost(p.annotations[annotation])), 0o644)
 		}
@@ -199,7 +200,8 @@ func (p *pod) onHost(text string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// args returns the arguments from the manifest, changed to listen on a free port.
+// args returns the manifest's arguments, with paths and addresses adapted to this host and the listen
+// address replaced by a free port.
 func (p *pod) args() (args []string) {
 	for _, arg := range p.spec.Containers[0].Args {
 		if strings.HasPrefix(arg, "--web.listen-address=") {
@@ -268,13 +270,13 @@ func TestConfiguration(t *testing.T) {
 				args = p.command("check-config", p.args()[1])
 			case drill: // the drill uses the same file format as the exporter
 				args = p.command(p.args()[0], "--config.check")
-			case helmTest: // kingpin parses the other flags first
+			case helmTest: // kingpin parses the other flags before it handles --help
 				args = p.command(append(p.args(), "--help")...)
 			default:
 				args = p.command(append(p.args(), "--config.check")...)
 			}
 
-			// The remediator is expected to warn about the single-member test cluster, but about nothing else.
+			// The only expected warnings are the remediator's, about the single-member test cluster.
 			output, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
 			warnings := strings.Count(string(output), "warning: ")
 			expected := strings.Count(string(output), " would be refused on cluster ")

@@ -66,7 +66,7 @@ func writeFile(t testing.TB, name, text string) string {
 // logProblem matches the warnings and errors that Prometheus and Alertmanager log.
 var logProblem = regexp.MustCompile(`level=(WARN|ERROR) .*`)
 
-// startProgram runs a program until the test ends, and returns its address.
+// startProgram starts a program that runs until the test ends, and returns its listen address.
 func startProgram(t testing.TB, binary string, args ...string) string {
 	t.Helper()
 	program, err := stack.StartProgram(t.Context(), binary, args...)
@@ -93,7 +93,7 @@ func startPrometheus(t testing.TB, file, address string, flags ...string) promet
 	return prometheus(startProgram(t, binary, flags...))
 }
 
-// fastDiscovery avoids the 5 seconds that Prometheus normally waits before it scrapes new targets.
+// fastDiscovery skips most of the 5 seconds that Prometheus normally waits before scraping new targets.
 const fastDiscovery = "--scrape.discovery-reload-interval=100ms"
 
 // get sends a request to the Prometheus API and decodes the data field of the response.
@@ -113,7 +113,7 @@ func (p prometheus) get(t testing.TB, path string, data any) error {
 	return json.Unmarshal(body, &struct{ Data any }{Data: data})
 }
 
-// series is an element of a query's result.
+// series is one element of a query result.
 type series struct{ Metric map[string]string }
 
 func (p prometheus) query(t testing.TB, query string) ([]series, error) {
@@ -123,7 +123,7 @@ func (p prometheus) query(t testing.TB, query string) ([]series, error) {
 	return data.Result, err
 }
 
-// checkSeriesCount runs a query and returns an error unless the result has the wanted number of series.
+// checkSeriesCount runs a query and returns an error unless the result has exactly want series.
 func (p prometheus) checkSeriesCount(t testing.TB, query string, want int) error {
 	t.Helper()
 	got, err := p.query(t, query)
@@ -146,7 +146,7 @@ func hostJob(t testing.TB, name string) mapping {
 	return nil
 }
 
-// findAll returns the values of a key at any depth of a document.
+// findAll returns every value of a key, at any depth in a document.
 func findAll(node any, key string) (found []any) {
 	if value, ok := field[mapping](node)[key]; ok {
 		found = append(found, value)

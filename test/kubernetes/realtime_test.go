@@ -53,7 +53,7 @@ func TestSetupsInRealTime(t *testing.T) {
 }
 
 // scenarios returns the setups in which Prometheus scrapes the API server. As in
-// kube-prometheus-stack, that job has no `cluster` label.
+// kube-prometheus-stack, the API server job has no `cluster` label.
 func (a *apiServer) scenarios() []scenario {
 	scrape := func(s *setup) {
 		s.jobs["apiserver"] = mapping{
@@ -90,7 +90,7 @@ func (a *apiServer) scenarios() []scenario {
 	}
 }
 
-// keepWriting creates a ConfigMap every second until the context ends, as controllers would.
+// keepWriting simulates controllers by creating a ConfigMap every second until ctx is done.
 func (a *apiServer) keepWriting(ctx context.Context) {
 	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "load-"}}
 	repeat(ctx, time.Second, func() {

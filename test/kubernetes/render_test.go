@@ -43,7 +43,8 @@ type target struct {
 	objects  []mapping // returned by `lookup`
 }
 
-// kubeadm returns a cluster with control plane nodes cp1 to cp3, one worker, and the objects in more.
+// kubeadm returns a cluster with the control plane nodes cp1 through cp3 and one worker. more lists
+// additional objects in YAML.
 func kubeadm(t testing.TB, operator bool, more ...string) target {
 	t.Helper()
 	const node = `{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {kubernetes.io/os: linux, %s: ""}},
@@ -138,8 +139,8 @@ func (c target) render(loaded *chart.Chart, values mapping) (release, error) {
 	return rendered, nil
 }
 
-// examples returns manifests for a cluster with the operator. They cover the main configuration
-// choices, each file in ci/, and deploy/kubernetes.
+// examples returns sets of manifests, by name, for a cluster with the operator. The sets cover the main
+// configuration choices, each file in ci/, and deploy/kubernetes.
 func examples(t testing.TB) map[string][]byte {
 	t.Helper()
 	cluster := kubeadm(t, true)
@@ -166,7 +167,7 @@ func examples(t testing.TB) map[string][]byte {
 	return all
 }
 
-// Names of workloads, Services and Secrets.
+// Names of workloads, Services, and Secrets.
 const (
 	exporter   = "etcdops-exporter"
 	remediator = "etcdops-remediator"
@@ -174,9 +175,9 @@ const (
 	helmTest   = "etcdops-test"
 )
 
-// objects are the manifests of one installation.
+// objects holds the decoded manifests of one installation.
 type objects struct {
-	pods     map[string]corev1.PodTemplateSpec // by the name of their workload
+	pods     map[string]corev1.PodTemplateSpec // by workload name
 	services []*corev1.Service
 	configs  map[string]*corev1.ConfigMap
 	secrets  map[string]*corev1.Secret
@@ -232,7 +233,7 @@ func decode(t testing.TB, manifests []byte) *objects {
 	return o
 }
 
-// documents splits manifests into YAML documents and skips those that contain only comments.
+// documents splits manifests into YAML documents, skipping documents that contain only comments.
 func documents(t testing.TB, manifests []byte) (all [][]byte) {
 	t.Helper()
 	reader := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(manifests)))

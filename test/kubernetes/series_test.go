@@ -61,7 +61,8 @@ func TestSeriesLists(t *testing.T) {
 }
 
 // TestSeriesKept scrapes real members with and without the filter from deploy/prometheus.yml. The
-// filter must keep few series, but include every series that a rule, panel or runbook selects.
+// filter must keep at most maxSeries series, including every series that a rule, panel, or runbook
+// selects.
 func TestSeriesKept(t *testing.T) {
 	selectors := shippedSelectors(t)
 	for _, version := range etcdbin.Versions() {
@@ -107,13 +108,14 @@ func checkSelectors(t *testing.T, p prometheus, selectors map[string]string) {
 		}
 	}
 
+	// Guard against a test that passes only because nothing matches.
 	if matching < 10 {
 		t.Errorf("only %d of %d selectors match any series", matching, len(selectors))
 	}
 }
 
-// startExercisedMembers starts three members and makes etcd create additional series by sending requests,
-// restarting a peer and raising an alarm.
+// startExercisedMembers starts three members. To make etcd create the series that appear only on first
+// use, it sends requests, restarts a peer, and raises an alarm.
 func startExercisedMembers(t *testing.T, version string) *lab.Lab {
 	t.Helper()
 	ctx := t.Context()
@@ -174,8 +176,8 @@ func scrapeTwice(t *testing.T, l *lab.Lab) prometheus {
 	return p
 }
 
-// freezeMetrics returns an address that serves a fixed copy of a member's metrics, so that both jobs
-// see the same series. It first waits until the member has measured the round trip to both peers.
+// freezeMetrics returns an address that serves a fixed copy of a member's metrics so that both jobs see
+// the same series. It first waits until the member has measured the round-trip time to both peers.
 func freezeMetrics(t *testing.T, member *lab.Member) string {
 	t.Helper()
 	var metrics string
@@ -200,7 +202,7 @@ var (
 	markdownCode    = regexp.MustCompile("(?s)```\\w*\n(.*?)```|`([^`\n]+)`")
 )
 
-// shippedSelectors returns the selectors in all rules, panels and runbooks. Each selector maps to
+// shippedSelectors returns the selectors in all rules, panels, and runbooks. Each selector maps to
 // one of the files that contain it.
 func shippedSelectors(t *testing.T) map[string]string {
 	t.Helper()

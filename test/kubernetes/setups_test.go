@@ -79,7 +79,7 @@ var scenarios = []scenario{
 	{name: "chart with remediator", remediator: true, steps: func(s *setup) {
 		s.useKubePrometheusStack()
 		s.install("kubectl create namespace etcdops")
-		// Use dry-run mode, so that the database stays full for the other setups.
+		// Use dry-run mode so that the database stays full for the other setups.
 		s.install(strings.Replace(s.block(guide, "remediator.mode=enforce"), "mode=enforce", "mode=plan", 1))
 		s.addRoutes(parseYAML(s.t, s.block(guide, "routes:")))
 	}},
@@ -112,9 +112,10 @@ func withoutCertificate(s *setup) {
 // TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds the setups
 // that need an API server and the faults that take minutes.
 func TestSetups(t *testing.T) {
-	// All setups scrape the same members. On a busy host, the members could not keep up with a larger scale.
+	// All setups scrape the same members, which could not keep up on a busy host if the timers ran more
+	// than three times as fast.
 	s := newSite(t, 3)
-	// Other tests can slow this host enough to fire these alerts. TestSetupsInRealTime ignores none.
+	// Other tests can slow the host enough to fire these alerts. TestSetupsInRealTime ignores no alerts.
 	s.ignored = []string{"EtcdDiskSlow", "EtcdPeerUnreachable", "EtcdRequestsSlow"}
 	for _, c := range scenarios {
 		s.addScenario(c)
@@ -126,7 +127,7 @@ func TestSetups(t *testing.T) {
 	s.checkNotifications()
 }
 
-// monitoringConfig matches blocks with rules, scrape jobs or routes, and commands that load rules.
+// monitoringConfig matches code blocks that contain rules, scrape jobs, routes, or commands that load rules.
 var monitoringConfig = regexp.MustCompile(`(?m)(^|[\s{])(routes?|receivers?|inhibit_rules|rule_files|alert|record|job_name|` +
 	`(scrape|static|\w+_sd|\w*relabel|webhook)_configs): *($|[\w\[{'"])|` +
 	`monitoring\.coreos\.com/|\balerts/\S*yaml|apply .*deploy/prometheus-operator`)
@@ -159,7 +160,8 @@ func markdownFiles() (files []string, err error) {
 	return files, err
 }
 
-// await waits until check has kept succeeding in every setup for hold, divided by the site's scale.
+// await waits until, in every setup, check has succeeded continuously for the duration hold. Like all
+// timers, hold is divided by the site's scale.
 func (s *site) await(what string, hold time.Duration, check func(*setup) error) {
 	s.t.Helper()
 	start := time.Now()
@@ -167,6 +169,7 @@ func (s *site) await(what string, hold time.Duration, check func(*setup) error) 
 	ticker := time.NewTicker(s.interval() / 2)
 	defer ticker.Stop()
 
+	// For each setup that is not done yet, since holds the time of its last failed check.
 	since := map[*setup]time.Time{}
 	for _, each := range s.setups {
 		since[each] = start
@@ -191,8 +194,8 @@ func (s *site) await(what string, hold time.Duration, check func(*setup) error) 
 	s.t.Logf("%s: after %s", what, time.Since(start).Round(time.Second))
 }
 
-// awaitQuiet waits until every setup has data and has had no pending or firing alerts for hold.
-// Some alerts are pending at startup, for example until the first heartbeat arrives.
+// awaitQuiet waits until every setup has data and has been free of pending and firing alerts for the
+// duration hold. Some alerts are pending at startup, for example, until the first heartbeat arrives.
 func (s *site) awaitQuiet(hold time.Duration) {
 	s.await("all targets are scraped", 0, func(s *setup) error {
 		databases := len(s.metrics)
@@ -221,7 +224,7 @@ func (s *site) awaitQuiet(hold time.Duration) {
 	}
 }
 
-// awaitAlert waits until operators have received an alert in all setups that monitor the members.
+// awaitAlert waits until operators have received the named alert in every setup that scrapes the members.
 func (s *site) awaitAlert(name string) {
 	s.await("operators have received "+name, 0, func(s *setup) error {
 		if received := s.received(); received[name] == nil && !s.apiServerOnly {
@@ -231,10 +234,11 @@ func (s *site) awaitAlert(name string) {
 	})
 }
 
+// fillDatabase raises the NOSPACE alarm and waits until operators and remediators have received the alert.
 func (s *site) fillDatabase() {
 	must(s.t, s.world.lab.FillToNoSpace(s.t.Context()))
 
-	// Without the exporter, the alarm is only visible through the writes that etcd rejects.
+	// Without the exporter, the alarm is visible only through the writes that etcd rejects.
 	client, err := s.world.lab.Client()
 	must(s.t, err)
 	go repeat(s.t.Context(), s.scaled(5*time.Second), func() { _, _ = client.Put(s.t.Context(), "key", "value") })
@@ -248,7 +252,7 @@ func (s *site) fillDatabase() {
 	})
 }
 
-// repeat calls a function at an interval until the context ends.
+// repeat calls a function at the given interval until ctx is done.
 func repeat(ctx context.Context, interval time.Duration, call func()) {
 	for {
 		select {
@@ -260,7 +264,7 @@ func repeat(ctx context.Context, interval time.Duration, call func()) {
 	}
 }
 
-// checkNotifications checks the whole run for duplicate alerts, misrouted alerts and failed rules.
+// checkNotifications checks the whole run for duplicate alerts, misrouted alerts, and failed rules.
 func (s *site) checkNotifications() {
 	s.await("all rules have run, and none has failed", 0, (*setup).checkRules)
 
@@ -277,8 +281,8 @@ func (s *site) checkNotifications() {
 	}
 }
 
-// checkNoDuplicates fails the test if operators received an alert twice. It also fails if the alerts use two
-// names for the cluster or its members, which is how duplicates from two sources would differ.
+// checkNoDuplicates fails the test if operators received an alert twice. Duplicates from two metric
+// sources would name the cluster or its members differently, so inconsistent names also fail the test.
 func (s *setup) checkNoDuplicates(t *testing.T) {
 	t.Helper()
 	received := s.received()
@@ -295,7 +299,7 @@ func (s *setup) checkNoDuplicates(t *testing.T) {
 
 	seen := map[string]bool{}
 	clusters := map[string]bool{}
-	byAddress := map[bool]bool{}
+	byAddress := map[bool]bool{} // has both keys if some alerts name members by address and others by name
 	for _, labels := range slices.Concat(slices.Collect(maps.Values(received))...) {
 		if seen[fmt.Sprint(labels)] {
 			t.Errorf("%v came through two routes", labels)
@@ -316,6 +320,7 @@ func (s *setup) checkNoDuplicates(t *testing.T) {
 // unhealthyGroup matches the Prometheus metrics for a rule group that has failed or has never run.
 var unhealthyGroup = regexp.MustCompile(`(?m)^prometheus_rule_(evaluation_failures_total{.*} [^0].*|evaluations_total{.*} 0)$`)
 
+// checkRules returns an error unless every rule group has run and none has failed.
 func (s *setup) checkRules() error {
 	_, metrics := client{t: s.t, address: string(s.prometheus)}.get("http://prometheus/metrics")
 	if !strings.Contains(metrics, "prometheus_rule_evaluation_failures_total{") {

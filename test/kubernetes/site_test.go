@@ -22,12 +22,12 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// site is an etcd cluster together with the setups that monitor it side by side.
+// site is an etcd cluster and the setups that monitor it side by side.
 type site struct {
 	t       *testing.T
 	world   *world
 	metrics []string        // addresses of the members' --listen-metrics-urls
-	scale   int             // factor by which rule, scrape and route intervals are shortened
+	scale   int             // factor by which rule, scrape, and route intervals are shortened
 	used    map[string]bool // documentation blocks that have been tested, by text
 	ignored []string        // names of alerts to ignore
 	setups  []*setup
@@ -57,7 +57,7 @@ func (s *site) freeAddress() string {
 
 var fencedBlock = regexp.MustCompile("(?s)```\\w*\n(.*?)```")
 
-// block returns the first code block on a page that contains the given text, and marks it as tested.
+// block returns the first code block on a page that contains the given text. It marks the block as tested.
 func (s *site) block(page, containing string) string {
 	for _, found := range fencedBlock.FindAllStringSubmatch(readRepoFile(s.t, page), -1) {
 		if strings.Contains(found[1], containing) {
@@ -70,12 +70,12 @@ func (s *site) block(page, containing string) string {
 	return ""
 }
 
-// withoutComments strips comments, so that a block matches its copies in translated pages.
+// withoutComments strips comments so that a block matches its copies in translated pages.
 func withoutComments(block string) string {
 	return regexp.MustCompile(` # .*`).ReplaceAllString(block, "")
 }
 
-// setup is one Prometheus and one Alertmanager, together with the processes that they talk to.
+// setup is one Prometheus, one Alertmanager, and the processes that they talk to.
 type setup struct {
 	*site
 	scenario
@@ -84,14 +84,14 @@ type setup struct {
 	config       mapping             // Prometheus configuration, without the jobs
 	jobs         map[string]mapping  // scrape jobs by name
 	routing      mapping             // Alertmanager configuration
-	replacements []string            // pairs of a documented address or path and its real value
+	replacements []string            // pairs of a documented address or path and its actual value
 	namespaces   map[string]bool     // Kubernetes namespaces that exist
 	objects      *objects            // most recently applied manifests
 	pods         map[string][]string // addresses on the nodes, by DaemonSet
 
 	prometheus prometheus
 	mu         sync.Mutex
-	notified   map[string]stack.Alert // alerts that operators received, by route, group and labels
+	notified   map[string]stack.Alert // alerts that operators received, by route, group, and labels
 }
 
 // ownPrometheus and ownAlertmanager are the user's configuration before etcdops is installed.
@@ -175,10 +175,10 @@ func (s *setup) adapt(config mapping) string {
 
 func (s *site) scaled(d time.Duration) time.Duration { return d / time.Duration(s.scale) }
 
-// interval is the time between two scrapes or evaluations.
+// interval returns the time between scrapes, which is also the time between rule evaluations.
 func (s *site) interval() time.Duration { return s.scaled(30 * time.Second) }
 
-// addReplacement makes adapt replace a documented address or path with the actual one.
+// addReplacement makes adapt replace a documented address or path with its actual value.
 func (s *setup) addReplacement(documented, actual string) {
 	s.replacements = append(s.replacements, documented, actual)
 }
@@ -236,7 +236,8 @@ func (s *setup) addJobs(part mapping) {
 	}
 }
 
-// loadHostConfig copies the example configuration for hosts, runs a script that edits it, and loads it.
+// loadHostConfig copies the example configuration for hosts, runs a script that edits the copy, and
+// loads the result.
 func (s *setup) loadHostConfig(script string) {
 	config := s.write("prometheus.yml", readRepoFile(s.t, "deploy/prometheus.yml"))
 	routing := s.write("alertmanager.yml", readRepoFile(s.t, "deploy/alertmanager.yml"))
@@ -253,8 +254,8 @@ func (s *setup) loadHostConfig(script string) {
 	s.addJobs(s.config)
 }
 
-// startHostPrograms starts the exporter for a lab with a shipped configuration file. If the file has
-// policies, it also starts the remediator.
+// startHostPrograms starts an exporter that monitors a lab using one of the shipped configuration files.
+// If the file has a remediation section, startHostPrograms also starts the remediator.
 func (s *setup) startHostPrograms(l *lab.Lab, name string) {
 	config := parseYAML(s.t, readRepoFile(s.t, name))
 	cluster := field[mapping](field[[]any](config, "clusters")[0])
@@ -275,7 +276,7 @@ func (s *setup) startHostPrograms(l *lab.Lab, name string) {
 }
 
 // directJob returns the `etcd` job with the documented changes for scraping the members directly.
-// It also registers the members' actual addresses as replacements for the documented ones.
+// It also registers the members' actual addresses as replacements for the documented addresses.
 func (s *setup) directJob() mapping {
 	for i, address := range s.metrics {
 		s.addReplacement(fmt.Sprintf("10.0.0.%d:2381", i+1), address)

@@ -29,7 +29,7 @@ type ruleGroup struct {
 }
 
 // chartRules renders the chart's rule groups in the "monitoring" namespace, with the remediator
-// enabled. set is passed as with --set, and thresholds are passed as in a values file.
+// enabled. It applies set as Helm applies --set, and thresholds as Helm applies a values file.
 func chartRules(t *testing.T, set string, thresholds map[string]any) (groups []ruleGroup, err error) {
 	t.Helper()
 
@@ -135,6 +135,7 @@ func TestChartRulesWithEveryThreshold(t *testing.T) {
 	must(t, err)
 	template := string(read(t, filepath.Join(chartDir, "files", "rules.yaml")))
 
+	// Give every threshold a distinct value of the right kind: a duration, a ratio, or a plain number.
 	changed := map[string]any{}
 	var flags []string
 
@@ -166,7 +167,8 @@ func TestChartRulesWithEveryThreshold(t *testing.T) {
 	expectSameRules(t, fromFlags, want)
 }
 
-// TestChartRulesWithLabels also checks that floodKeysSteady is derived from floodKeys.
+// TestChartRulesWithLabels sets extra alert labels and routing labels. It also checks that
+// floodKeysSteady is derived from floodKeys.
 func TestChartRulesWithLabels(t *testing.T) {
 	const set = "alerts.thresholds.floodKeys=300000," +
 		"alerts.labels.team=db,alerts.labels.tier=1,alerts.routingLabels={owner,region}"
@@ -193,6 +195,7 @@ func TestChartRulesDisabled(t *testing.T) {
 	got, err := chartRules(t, "remediator.enabled=false,alerts.disabled={"+strings.Join(disabled, ",")+"}", nil)
 	must(t, err)
 
+	// Disabling these alerts empties the membership group, so the chart must omit that group.
 	want := slices.DeleteFunc(shippedRules(t), func(g ruleGroup) bool {
 		return g.Name == "etcdops-membership" || g.Name == "etcdops-remediation"
 	})

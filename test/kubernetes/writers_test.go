@@ -34,7 +34,7 @@ func TestAPIServerWriters(t *testing.T) {
 	a := newAPIServer(t, w)
 	a.createNamespace(t, "shop")
 
-	// A busy host does not reach these rates, so the test counts the actual writes.
+	// A busy host may not reach these rates, so the test counts the actual writes.
 	written := map[string]*atomic.Int64{}
 	for i, rate := range []int{40, 25, 16, 10, 5} {
 		manager := fmt.Sprintf("controller-%d", i)

@@ -69,7 +69,8 @@ func TestStrictDecoding(t *testing.T) {
 				t.Error(err)
 			}
 
-			// The SDK accepts anything in a panel or query of an unregistered type.
+			// The SDK accepts anything in a panel or query of an unregistered type. Misspell some fields
+			// to prove that the decoding really is strict.
 			for _, field := range []string{"legendFormat", "sortDesc", "cellHeight", "mergeValues", "graphMode", "drawStyle"} {
 				misspelled := strings.ReplaceAll(text, field, "misspelled")
 				if misspelled != text && decodeStrictly(misspelled) == nil {
@@ -95,8 +96,9 @@ func TestDashboards(t *testing.T) {
 	queries := newQueryChecker(t, m)
 	checkSummary(t, m.GrafanaDashboards["etcdops-details.json"])
 
+	const maxUIDLength = 40 // Grafana's limit
 	for file, d := range m.GrafanaDashboards {
-		if d.UID+".json" != file || len(d.UID) > 40 || d.Title == "" || d.Description == "" {
+		if d.UID+".json" != file || len(d.UID) > maxUIDLength || d.Title == "" || d.Description == "" {
 			t.Errorf("%s: invalid UID %q, title %q or description %q", file, d.UID, d.Title, d.Description)
 		}
 		if v := d.Templating.List; len(v) < 2 || v[0].Name != "datasource" || !strings.HasPrefix(v[1].Name, "cluster") {
@@ -123,10 +125,10 @@ func TestDashboards(t *testing.T) {
 	}
 }
 
-// checkSummary checks that everything outside of collapsed rows fits in a window that is 900 pixels high.
+// checkSummary checks that all panels outside collapsed rows fit in a window that is 900 pixels high.
 func checkSummary(t *testing.T, d dashboard) {
 	t.Helper()
-	const gridLines = 20
+	const gridLines = 20 // the number of Grafana grid units that fit in such a window
 	for _, p := range d.Panels {
 		if p.Type != "row" && p.GridPos.Y+p.GridPos.H > gridLines {
 			t.Errorf("%s is not on the first screen", p.Title)

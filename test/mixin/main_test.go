@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package mixin checks that the mixin's rules, runbooks and dashboards follow our conventions. The
+// Package mixin checks that the mixin's rules, runbooks, and dashboards follow our conventions. The
 // promtool tests in mixin/tests check when the alerts fire.
 package mixin
 
@@ -74,7 +74,7 @@ func (m mixin) rules() []rule {
 	return all
 }
 
-// queryChecker parses queries with a real Prometheus, and checks that their metrics exist.
+// queryChecker parses queries with a real Prometheus and checks that the metrics they select exist.
 type queryChecker struct {
 	prometheusURL string
 	metrics       map[string]bool
@@ -98,7 +98,7 @@ func newQueryChecker(t *testing.T, m mixin) queryChecker {
 	return checker
 }
 
-// knownMetrics returns the metric names that queries may use. They come from docs/metrics.md, the
+// knownMetrics returns the metric names that queries may use. The names come from docs/metrics.md, the
 // recording rules, and the lists of third-party metrics in testdata.
 func knownMetrics(t *testing.T, m mixin) map[string]bool {
 	t.Helper()
@@ -171,6 +171,7 @@ func (c queryChecker) check(t *testing.T, query string) {
 	}
 }
 
+// exists reports whether a known metric, or a known histogram's _bucket series, matches the pattern.
 func (c queryChecker) exists(pattern string) bool {
 	matcher := regexp.MustCompile("^(?:" + pattern + ")$")
 	for name := range c.metrics {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestRules checks every rule, and that every alert has a runbook and a panel.
+// TestRules checks the conventions for every rule. Every alert must also have a runbook and a panel.
 func TestRules(t *testing.T) {
 	m := render(t, defaultMixin)
 	queries := newQueryChecker(t, m)
@@ -101,7 +101,7 @@ func checkRunbook(t *testing.T, alert rule) {
 		}
 	}
 
-	// test/operations causes the fault with this block, and then runs the runbook's commands.
+	// test/operations uses this block to cause the fault before it runs the runbook's commands.
 	if alert.Labels["severity"] == "critical" && !strings.Contains(runbook, "<!-- lab\n") {
 		t.Error("the runbook has no block that causes the fault")
 	}
@@ -147,6 +147,7 @@ func TestConfig(t *testing.T) {
 		groups+: { performance: false },
 	} }`)
 
+	// defaultLabel matches "cluster" in a grouping clause, a label matcher, or an annotation template.
 	defaultLabel := regexp.MustCompile(`\b(by|on|ignoring|group_left) ?\([^)]*\bcluster\b|[^-]\bcluster(=~|!=|=\\")|\$labels\.cluster\b`)
 	if use := defaultLabel.FindString(m.json); use != "" {
 		t.Errorf("the cluster label still has its default name in %q", use)

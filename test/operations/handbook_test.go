@@ -2,27 +2,27 @@
 
 //go:build linux
 
-// Package operations runs the commands in the handbook, docs/operations, against real etcd members,
+// Package operations runs the commands in the handbook (docs/operations) against real etcd members
 // and compares their output with the pages.
 //
 //   - An sh block is run with `bash -eu -o pipefail`. All blocks on a page share one shell on the
 //     administrator's machine.
-//   - If its first line looks like `# on db2` or `# on db1, then db2`, it is run on those hosts
-//     instead, each time in a new shell.
-//   - A text block after it lists lines that the output must contain, in that order. `...` matches
+//   - If a block's first line looks like `# on db2` or `# on db1, then db2`, the block runs on those
+//     hosts instead, each time in a new shell.
+//   - A text block after an sh block lists lines that the output must contain, in order. `...` matches
 //     anything. Spacing and the length of table rules are ignored.
-//   - <!-- fails --> before a block means that its last command must fail.
+//   - <!-- fails --> before a block means that the block's last command must fail.
 //   - <!-- file: /etc/x.yml --> before a block writes the block to that file.
 //   - <!-- not run: reason --> before a block skips it.
-//   - A comment whose first line is `<!-- lab` is a block that is hidden from readers. Most of them
-//     run `lab-cluster db1 db2 db3`, which starts a cluster.
-//   - <!-- etcd 3.5.35 --> selects the etcd versions, and defaults to 3.6.16. Each version is
-//     installed in /opt/etcd-vVERSION-linux-amd64, and the first one also in /usr/local/bin.
+//   - A comment whose first line is `<!-- lab` is a block that is hidden from readers. Most hidden
+//     blocks run `lab-cluster db1 db2 db3`, which starts a cluster.
+//   - <!-- etcd 3.5.35 --> selects the etcd versions. The default is 3.6.16. Each version is installed
+//     in /opt/etcd-vVERSION-linux-amd64, and the first is also installed in /usr/local/bin.
 //
 // Each host is a directory with its own loopback address. The addresses (db1 is 10.0.0.1), standard
-// ports and absolute paths in a page are translated before it runs, and translated back in the
+// ports, and absolute paths on a page are translated before the page runs and translated back in the
 // output. Connections between hosts come from 127.0.0.1, so certificates must include localhost.
-// The scripts in standin/ replace systemctl, journalctl, scp, hostname, chown, crictl and the kubelet.
+// The scripts in standin/ replace systemctl, journalctl, scp, hostname, chown, crictl, and the kubelet.
 package operations
 
 import (
@@ -78,7 +78,7 @@ func TestHandbook(t *testing.T) {
 type block struct {
 	line  int
 	text  string
-	hosts []string // where it runs; empty for the administrator's machine
+	hosts []string // hosts on which the block runs; empty for the administrator's machine
 	file  string   // if set, the block is written to this file instead of being run
 	fails bool
 	want  []string // expected lines of output
@@ -128,7 +128,7 @@ func parse(t *testing.T, text string) (all []*block) {
 	return all
 }
 
-// runPage runs all blocks on a page as one script, and checks the output of each.
+// runPage runs all blocks on a page as one script and checks each block's output.
 func runPage(t *testing.T, text string) {
 	versions := []string{"3.6.16"}
 	if found := versionPattern.FindStringSubmatch(text); found != nil {
@@ -165,7 +165,7 @@ func runPage(t *testing.T, text string) {
 	}
 }
 
-// command saves a block to file, or to one file per host, and returns the shell command that executes it.
+// command saves a block to file, or to one file per host. It returns the shell command that runs the block.
 func (s *site) command(t *testing.T, b *block, file string) string {
 	t.Helper()
 	save := func(file, host string) { must(t, os.WriteFile(file, []byte(s.toLab(host, b.text)), 0o600)) }
@@ -211,7 +211,7 @@ func (s *site) run(t *testing.T, script string) *os.ProcessState {
 	return shell.ProcessState
 }
 
-// compare returns an error unless the output contains these lines in this order.
+// compare returns an error unless the output contains the lines in want, in order.
 func compare(want []string, output string) error {
 	normalize := func(line string) string { // column widths vary between runs
 		return tableRule.ReplaceAllString(strings.Join(strings.Fields(line), " "), "---")
@@ -244,7 +244,7 @@ type site struct {
 	dir            string
 	hostPrefix     string            // address prefix that replaces "10.0.0."
 	loopbackPrefix string            // prefix of the addresses that replace each host's 127.0.0.1
-	ports          map[string]string // real ports, by the port on the page
+	ports          map[string]string // actual ports, keyed by the port on the page
 }
 
 func newSite(t *testing.T) *site {
@@ -252,6 +252,7 @@ func newSite(t *testing.T) *site {
 	dir, err := os.MkdirTemp("", "etcdops-page-") //nolint:usetesting // processes write to it until they are killed
 	must(t, err)
 
+	// Pages run in parallel, so each gets its own random pair of /24 networks in 127.0.0.0/8.
 	second := 1 + rand.IntN(250)
 	third := 2 * rand.IntN(120)
 	s := &site{
@@ -290,7 +291,8 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-// install links etcd and the etcdops binaries into the hosts, and copies the scripts from standin/.
+// install links the etcd and etcdops binaries into the hosts' directories and copies the scripts from
+// standin/.
 func (s *site) install(t *testing.T, versions []string) {
 	t.Helper()
 	link := func(file string, elements ...string) {
@@ -345,11 +347,11 @@ func (s *site) loopback(host string) string {
 var (
 	pagePort     = regexp.MustCompile(`:(2379|2380|2381|9090|9093|10379|10380)\b`)
 	pageLoopback = regexp.MustCompile(`\b127\.0\.0\.1\b|\blocalhost(:\d)`)
-	// A path after a colon belongs to another host, or is part of a URL.
+	// A path after a colon is not matched because it belongs to another host or is part of a URL.
 	pagePath = regexp.MustCompile(`(^|[\s"'=,(<>@{])(/(?:etc|var|opt|srv|tmp|usr/local)\b)`)
 )
 
-// toLab translates the addresses, ports and paths in text from a page for use on a host.
+// toLab translates the addresses, ports, and paths in a page's text for use on a host.
 func (s *site) toLab(host, text string) string {
 	text = pagePath.ReplaceAllString(text, "${1}"+s.home(host)+"${2}")
 	text = pageLoopback.ReplaceAllString(text, s.loopback(host)+"${1}")

@@ -30,7 +30,7 @@ func TestLinks(t *testing.T) {
 	for file := range strings.FieldsSeq(string(files)) {
 		text, err := os.ReadFile(filepath.Join(root, file))
 		if err != nil {
-			continue // deleted, but not committed yet
+			continue // the file was deleted, but the deletion is not committed yet
 		}
 
 		prose := markdownCode.ReplaceAllString(string(text), "")
@@ -64,7 +64,7 @@ func checkLink(t *testing.T, file, link string) {
 	}
 }
 
-// hasHeading reports whether text has a heading for which GitHub generates that anchor.
+// hasHeading reports whether text has a heading for which GitHub generates the given anchor.
 func hasHeading(text, anchor string) bool {
 	for _, heading := range markdownHeading.FindAllStringSubmatch(text, -1) {
 		name := notInAnchor.ReplaceAllString(strings.ToLower(heading[1]), "")

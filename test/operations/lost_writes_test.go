@@ -35,11 +35,11 @@ const (
 	outageVersion = "3.6.16"
 	writers       = 16
 	writtenPrefix = "/written/"
-	backupAge     = 3 * time.Second // age of the backup when the quorum is lost
+	backupAge     = 3 * time.Second // age of the backup when quorum is lost
 	waitTimeout   = time.Minute
 )
 
-// The recovery methods, in the order of the table.
+// The recovery methods, in the order in which the table lists them.
 const (
 	memberReturns   = "start one of the killed members again"
 	rescueSnapshot  = "snapshot of the running survivor"
@@ -83,6 +83,7 @@ func TestLostWrites(t *testing.T) {
 	}
 }
 
+// measureOutage causes one quorum loss and counts the writes that each recovery method loses.
 func measureOutage(t *testing.T, leaderSurvives bool) outage {
 	t.Helper()
 	ctx := t.Context()
@@ -101,6 +102,7 @@ func measureOutage(t *testing.T, leaderSurvives bool) outage {
 	time.Sleep(backupAge) // the writes during this time are part of the measurement
 
 	survivor, killed := chooseSurvivor(t, l, leaderSurvives)
+	// Signal both members before waiting for either so that they die at the same moment.
 	must(t, syscall.Kill(killed[0].PID(), syscall.SIGKILL), syscall.Kill(killed[1].PID(), syscall.SIGKILL))
 	writing := time.Since(began)
 	must(t, killed[0].Kill(), killed[1].Kill())
@@ -170,7 +172,7 @@ func startWriters(ctx context.Context, client *clientv3.Client) func() []string 
 	}
 }
 
-// chooseSurvivor picks the member that survives. If a follower survives, the leader is the first of the others.
+// chooseSurvivor picks the member that survives. If the survivor is a follower, others[0] is the leader.
 func chooseSurvivor(t *testing.T, l *lab.Lab, leaderSurvives bool) (survivor *lab.Member, others []*lab.Member) {
 	t.Helper()
 	i, err := l.Leader(t.Context())
@@ -319,6 +321,7 @@ func printOutages(results []outage) {
 	}
 	for _, method := range methods {
 		var lost []float64
+		// Both maps are keyed by whether the leader survived.
 		runs := map[bool]int{}
 		losses := map[bool]int{}
 		for _, result := range results {

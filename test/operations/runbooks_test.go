@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// prelude defines what docs/runbooks/README.md tells the reader to define. The lab's members do not use TLS.
+// prelude contains the definitions that docs/runbooks/README.md asks the reader to make. It omits the TLS
+// settings because the lab's members do not use TLS.
 const prelude = `<!-- lab
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
 mkdir -p /var/lib/etcd

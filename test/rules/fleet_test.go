@@ -16,17 +16,18 @@ import (
 // forever is later than the end of any test.
 const forever = 999
 
-// process is an exporter that is scraped with the shipped configuration for some time. After that,
+// process is an exporter that Prometheus scrapes with the shipped configuration. When the process stops,
 // its target disappears.
 type process struct {
 	instance string
 	shard    string // I/N. The default is 0/1.
 	job      string // The job that scrapes /metrics. The default is etcd_exporter.
 	from     int    // The minute in which the process starts.
-	to       int    // The minute in which it stops, or 0 if it keeps running.
+	to       int    // The minute in which the process stops, or 0 if it keeps running.
 }
 
-// valuesUntil returns the values of a series that exists while the process runs, and ends before minute end.
+// valuesUntil returns the values of a series that starts with the process and ends in minute end or when
+// the process stops, whichever comes first.
 func (p process) valuesUntil(value string, end int) string {
 	if p.to != 0 {
 		end = min(end, p.to)
@@ -35,7 +36,7 @@ func (p process) valuesUntil(value string, end int) string {
 	return strings.Repeat("_ ", p.from) + fmt.Sprintf("%sx%d stale", value, end-p.from-1)
 }
 
-// target returns the target labels of /metrics.
+// target returns the target labels for /metrics.
 func (p process) target() string {
 	if p.job == "" {
 		p.job = "etcd_exporter"
@@ -43,7 +44,7 @@ func (p process) target() string {
 	return fmt.Sprintf("job=%q,instance=%q", p.job, p.instance)
 }
 
-// probe returns the target labels of a cluster's /probe.
+// probe returns the target labels for a cluster's /probe.
 func (p process) probe(name string) string {
 	return fmt.Sprintf(`job="etcd_cluster",instance=%q,cluster=%q`, p.instance, name)
 }
@@ -58,7 +59,7 @@ func collectorSuccess(target string) string {
 	return `etcdops_exporter_collector_success{collector="etcd",` + target + "}"
 }
 
-// shardInfo returns the series of the process itself.
+// shardInfo returns the series that describe the process itself rather than its clusters.
 func (p process) shardInfo(target string) series {
 	if p.shard == "" {
 		p.shard = "0/1"
@@ -71,7 +72,7 @@ func (p process) shardInfo(target string) series {
 	}
 }
 
-// scrape returns the series of a healthy cluster, up to the minute before end.
+// scrape returns a healthy cluster's series, which end in minute end.
 func (p process) scrape(name, target string, end int) series {
 	values := p.valuesUntil("1", end)
 	return series{
@@ -110,7 +111,7 @@ func degraded(name, reason string) string {
 	return fmt.Sprintf("EtcdMonitoringDegraded{cluster=%q,reason=%q}", name, reason)
 }
 
-// render renders the rules with the given mixin settings, and returns their directory.
+// render renders the rules with the given mixin settings and returns the directory of the rule files.
 func render(t *testing.T, settings map[string]string) string {
 	t.Helper()
 
@@ -125,7 +126,7 @@ func render(t *testing.T, settings map[string]string) string {
 	return filepath.Join(dir, "alerts")
 }
 
-// TestFleet adds, removes and breaks clusters and exporters, mostly in minute 10.
+// TestFleet adds, removes, and breaks clusters and exporters, mostly in minute 10.
 func TestFleet(t *testing.T) {
 	t.Parallel()
 
@@ -288,11 +289,12 @@ func TestFleet(t *testing.T) {
 	}
 }
 
-// TestRemovedWithFaults removes a cluster whose alerts would otherwise keep firing for an hour or more.
+// TestRemovedWithFaults checks that removing a cluster resolves alerts that would otherwise keep firing for
+// an hour or more.
 func TestRemovedWithFaults(t *testing.T) {
 	t.Parallel()
 
-	// Each of the cluster's series has samples for minutes 0 to 24, and is then marked as stale.
+	// Each of the cluster's series has samples for minutes 0 through 24 and is then marked stale.
 	const removedAtMinute = 25
 	fromExporter := func(name, labels string) string {
 		return fmt.Sprintf("%s{%s%s}", name, labels, exporter)
@@ -330,7 +332,7 @@ func TestRemovedWithFaults(t *testing.T) {
 			`etcdops_remediation_runs_total{cluster="prod",policy="p",outcome="failed"}`: "0x5 1x18 stale",
 			`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`:        "0x25 1 2 3x99",
 		},
-		// The remediator's alerts need a cluster that stays.
+		// The remediator's alerts fire only while at least one cluster remains.
 		p.withClusters("other"),
 		series{`etcd_server_has_leader{job="etcd",cluster="other",instance="o"}`: "1x99"},
 	)
@@ -349,7 +351,8 @@ func TestRemovedWithFaults(t *testing.T) {
 	)
 }
 
-// TestUnknownAfterRemoval checks that a removal does not hide alerts that the remediator keeps rejecting.
+// TestUnknownAfterRemoval checks that removing a cluster does not suppress the warning about alerts that
+// the remediator keeps rejecting.
 func TestUnknownAfterRemoval(t *testing.T) {
 	p := process{instance: "exporter"}
 	input := merge(p.withClusters("prod"), p.withClusterUntil(3, "old"), series{

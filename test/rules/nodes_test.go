@@ -12,13 +12,14 @@ import (
 	"testing"
 )
 
-// node is the state of a control plane node in one minute. It runs a member and the Helm chart's pods.
+// node is the state of a control plane node during one minute. Each node runs a member and the Helm
+// chart's pods.
 type node struct {
 	off       bool // The node has no power.
-	removed   bool // It was removed from etcd and from Kubernetes.
-	cutOff    bool // It is cut off from the other nodes, but not from Prometheus.
-	unscraped bool // Only its exporter is down.
-	full      bool // Its exporter sees full databases and the NOSPACE alarm.
+	removed   bool // The node was removed from etcd and from Kubernetes.
+	cutOff    bool // The node is cut off from the other nodes but not from Prometheus.
+	unscraped bool // Only the node's exporter is down.
+	full      bool // The node's exporter sees full databases and the NOSPACE alarm.
 
 	// Additional samples from the node's exporter and remediator.
 	exporter   samples
@@ -28,7 +29,7 @@ type node struct {
 // samples maps NAME or NAME{LABELS} to a value.
 type samples map[string]float64
 
-// nodes are cp0 to cp2 at 10.0.0.0 to 10.0.0.2.
+// nodes holds the nodes cp0 through cp2, at 10.0.0.0 through 10.0.0.2.
 type nodes [3]node
 
 // boolToFloat returns 1 for true and 0 for false.
@@ -92,7 +93,7 @@ func (n *nodes) observed(by int) samples {
 	return s
 }
 
-// scraped returns all samples of one minute, with the labels of their targets.
+// scraped returns all samples for one minute, with their target labels.
 func (n *nodes) scraped() samples {
 	all := samples{}
 	add := func(target string, isUp bool, s samples) {
@@ -130,7 +131,8 @@ func (n *nodes) scraped() samples {
 	return all
 }
 
-// simulate returns the series of three nodes. In each minute, change modifies a set of healthy nodes.
+// simulate returns the series for three nodes. Each minute starts with healthy nodes, which change then
+// modifies.
 func simulate(minutes int, change func(minute int, n *nodes)) series {
 	values := map[string][]string{}
 	for minute := range minutes + 1 {
@@ -187,15 +189,15 @@ func drill(minute int, succeeded bool) samples {
 	}
 }
 
-// replica returns the samples that a remediator reports in a minute, given the minute it started in.
-// Alertmanager sends a heartbeat every 11 minutes.
+// replica returns the samples that a remediator reports in the given minute if it started in minute
+// started. Alertmanager sends a heartbeat every 11 minutes.
 func replica(started, minute int) samples {
 	last := minute - minute%11
 	if last < started {
 		return samples{heartbeat: 0} // No heartbeat has arrived yet.
 	}
 
-	return samples{heartbeat: 1 + 60*float64(last)}
+	return samples{heartbeat: 1 + 60*float64(last)} // Add a second because 0 means no heartbeat.
 }
 
 func memberDown(name string) string {
@@ -244,7 +246,7 @@ func TestNodes(t *testing.T) {
 			periods: []period{{from: 2, to: 35, pending: true}},
 		},
 		{
-			name: "the node with the backups loses power, and is removed when another has taken over",
+			name: "the node with the backups loses power and is removed when another has taken over",
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = store()
@@ -295,7 +297,7 @@ func TestNodes(t *testing.T) {
 			},
 		},
 		{
-			name: "an exporter is cut off, and misses a recovery, a deletion and a new member list",
+			name: "an exporter is cut off and misses a recovery, a deletion, and a new member list",
 			change: func(minute int, n *nodes) {
 				n[0].exporter = samples{events: 100}
 				n[2].cutOff = minute >= 1
@@ -336,7 +338,7 @@ func TestNodes(t *testing.T) {
 					n[i].remediator[`etcdops_remediation_runs_total{cluster="prod",policy="full",outcome="failed"}`] = boolToFloat(minute > 2)
 				}
 
-				n[minute/7].exporter[events] = 200000
+				n[minute/7].exporter[events] = 200000 // A different exporter counts the keys every 7 minutes.
 				n[0].exporter[`etcdops_endpoint_disk_free_bytes{url="https://10.0.0.0:2379"}`] = 1e6
 			},
 			more: cluster{flood: true}.apiserver(apiserver),

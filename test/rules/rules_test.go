@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rules runs the shipped rule files with promtool, on combinations of sources and labels.
+// Package rules uses promtool to test the shipped rule files against combinations of sources and labels.
 // Each case lists every alert that fires, so both duplicate and missing alerts fail the test.
 package rules
 
@@ -36,7 +36,7 @@ func merge(all ...series) series {
 	return merged
 }
 
-// cluster is an etcd cluster with members m1 to m3 at 10.0.0.1 to 10.0.0.3, and a 1 GB quota.
+// cluster is an etcd cluster with a 1 GB quota and the members m1 through m3 at 10.0.0.1 through 10.0.0.3.
 type cluster struct {
 	id    string // Member IDs are id+"1" to id+"3". If empty, etcd_server_id is left out.
 	down  int    // The number of members that stop in minute 3, starting with m1.
@@ -137,14 +137,14 @@ func vanishing(s series, minute int) series {
 	return ended
 }
 
-// expectAlerts fails unless exactly the wanted alerts fire at some time within the given minutes.
-// Each is written as NAME{LABELS}, without the severity.
+// expectAlerts fails unless the alerts that fire during the first minutes of the input are exactly those
+// in want. Each alert is written as NAME{LABELS}, without the severity label.
 func expectAlerts(t *testing.T, input series, minutes int, want []string) {
 	t.Helper()
 	expectPeriods(t, filepath.Join(root, "alerts"), input, period{to: minutes, want: want})
 }
 
-// period lists all alerts that fire at any time between two minutes, inclusive.
+// period lists every alert that fires at any time in a range of minutes. Both ends are inclusive.
 type period struct {
 	from    int
 	to      int
@@ -168,6 +168,7 @@ func (p period) check() object {
 		states += "|pending"
 	}
 
+	// Ranges exclude their start, so the extra second brings in the first minute of the period.
 	const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q, severity!="none"}[%dm1s]))`
 	return object{
 		"expr":        fmt.Sprintf(fired, states, p.to-p.from),
@@ -202,7 +203,7 @@ func ruleGroups(dir string, input series) (groups, files []string) {
 	return groups, files
 }
 
-// expectPeriods evaluates the rule files in dir, and fails unless each period has exactly the
+// expectPeriods evaluates the rule files in dir and fails unless each period has exactly the
 // wanted alerts.
 func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
 	t.Helper()

@@ -4,7 +4,7 @@ package rules
 
 import "testing"
 
-// Target labels.
+// Target labels for the ways in which Prometheus can scrape the exporter, etcd, and the API server.
 const (
 	exporter  = `job="etcd_cluster",cluster="prod",instance="exporter"`
 	forwarded = `job="etcd",cluster="prod",via="etcd_exporter"`
@@ -17,7 +17,8 @@ const (
 	secondPod = `job="etcd_cluster",cluster="prod",instance="second"`
 )
 
-// TestOneAlert checks that each of three faults fires one alert, although several sources report it.
+// TestOneAlert checks that each of three faults fires exactly one alert, even when several sources report
+// the fault.
 func TestOneAlert(t *testing.T) {
 	c := cluster{id: "a", down: 1, full: true, flood: true}
 	withoutIDs := cluster{down: 1, full: true, flood: true}
@@ -25,7 +26,7 @@ func TestOneAlert(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		input   series
-		cluster string
+		cluster string // cluster label that the alerts must have, if any
 	}{
 		{
 			name:    "shipped",
@@ -43,7 +44,7 @@ func TestOneAlert(t *testing.T) {
 			cluster: inProd,
 		},
 		{
-			name:  "only the exporter has none",
+			name:  "only the exporter has no label",
 			input: merge(c.exporter(atMetrics), c.native(direct), c.apiserver(apiserver+inProd)),
 		},
 		{name: "no label", input: merge(c.exporter(atMetrics), c.native(kubeEtcd), c.apiserver(apiserver))},
@@ -125,7 +126,7 @@ func TestSources(t *testing.T) {
 			minutes: 18,
 		},
 		{
-			name: "a lost quorum explains the API server's slow and failed requests",
+			name: "quorum loss explains the API server's slow and failed requests",
 			input: merge(cluster{id: "a", down: 2}.exporter(exporter), cluster{id: "a", down: 2}.native(forwarded), series{
 				"etcd_request_duration_seconds_sum{" + apiserver + "}":   "0x2 0+500x99",
 				"etcd_request_duration_seconds_count{" + apiserver + "}": "0+100x99",
@@ -166,7 +167,7 @@ func TestSources(t *testing.T) {
 			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
 		},
 		{
-			name: "a full self-managed etcd next to one with a larger and a smaller member",
+			name: "a full self-managed etcd next to another etcd with a larger and a smaller member",
 			input: merge(neverUp, series{
 				"etcd_mvcc_db_total_size_in_bytes{" + annotated + `,instance="a"}`: "4e9x99",
 				"etcd_server_quota_backend_bytes{" + annotated + `,instance="a"}`:  "8e9x99",
@@ -178,7 +179,7 @@ func TestSources(t *testing.T) {
 			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
 		},
 		{
-			name: "the exporter is lost together with the quorum",
+			name: "the exporter and quorum are lost together",
 			input: merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.native(forwarded), series{
 				"etcd_request_errors_total{" + apiserver + "}": "0x1 0+100x99",
 				"etcd_requests_total{" + apiserver + "}":       "0+100x99",
@@ -220,7 +221,7 @@ func TestSources(t *testing.T) {
 		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
-			name: "the real quota is larger than the assumed one",
+			name: "the real quota is larger than the assumed quota",
 			input: series{
 				"etcd_mvcc_db_total_size_in_bytes{instance=\"a\"," + direct + "}": "8e9x99",
 				"etcd_server_quota_backend_bytes{instance=\"a\"," + direct + "}":  "16e9x99",

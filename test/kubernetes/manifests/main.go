@@ -21,7 +21,8 @@ import (
 	"helm.sh/helm/v3/pkg/strvals"
 )
 
-// settings refer to existing Secrets so that no keys or tokens are rendered.
+// settings holds the chart values in --set syntax. The values refer to existing Secrets so that no keys
+// or tokens are rendered.
 const settings = "operator.enabled=true,exporter.existingSecret=etcdops-exporter," +
 	"remediator.enabled=true,remediator.existingSecret=etcdops-remediator,nodeAddresses={10.0.0.1,10.0.0.2,10.0.0.3}"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command readme prints the README for a Helm chart. It consists of the examples in ci/ and a table
-// of the values with their comments.
+// Command readme prints the README for a Helm chart. The README consists of the examples in ci/ and a
+// table of the values with their comments.
 //
 //	readme CHART
 package main
@@ -25,6 +25,7 @@ func main() {
 // maxDefaultLength is the length of the longest default value that the table shows.
 const maxDefaultLength = 200
 
+// write prints the README for the chart in the given directory.
 func write(chart string) error {
 	var about struct {
 		Name        string
@@ -52,7 +53,7 @@ func write(chart string) error {
 	return printValues(values.Content[0], "")
 }
 
-// printExamples prints each values file in ci/. The comment on its first line becomes the title.
+// printExamples prints each values file in ci/, using the comment on the file's first line as the title.
 func printExamples(chart string) error {
 	examples, err := filepath.Glob(filepath.Join(chart, "ci", "*.yaml"))
 	if err != nil {
@@ -81,7 +82,7 @@ func decode(file string, into any) error {
 	return yaml.Unmarshal(text, into)
 }
 
-// printValues prints a table row for each key in mapping, with parent as the prefix of its name.
+// printValues prints a table row for each key in mapping. Each name is prefixed with parent.
 func printValues(mapping *yaml.Node, parent string) error {
 	for i := 0; i < len(mapping.Content); i += 2 {
 		key := mapping.Content[i]
@@ -109,8 +110,8 @@ func printValues(mapping *yaml.Node, parent string) error {
 	return nil
 }
 
-// isSection reports whether value is a mapping whose keys get their own rows. This is the case if
-// its first key has a comment.
+// isSection reports whether value is a mapping whose first key has a comment. The keys of such a
+// mapping get their own rows.
 func isSection(value *yaml.Node) bool {
 	return value.Kind == yaml.MappingNode && len(value.Content) > 0 && value.Content[0].HeadComment != ""
 }
