@@ -94,6 +94,8 @@ func parseNumbers(t *testing.T, list string) (all []int) {
 	return all
 }
 
+// runSchedule runs a schedule and reports every broken promise. After a failure, it keeps the logs and writes
+// the facts next to them.
 func runSchedule(t *testing.T, s Schedule) *Facts {
 	t.Helper()
 	t.Log(s)

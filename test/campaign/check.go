@@ -34,7 +34,7 @@ const (
 // for 80% of the quota. The margin allows for other keys and for estimation errors.
 const minEventsLeft = quota * 70 / 100 / eventBytes
 
-// Facts records what happened during a schedule. Runs is reported by the remediators themselves, and
+// Facts records what happened during a schedule. The remediators themselves report Runs;
 // everything else is observed independently.
 type Facts struct {
 	Results   []Result
@@ -63,7 +63,7 @@ type Result struct {
 
 // Hit is a fault that occurred.
 type Hit struct {
-	Span    // period in which the fault was certainly in effect
+	Span    // period during which the fault was certainly in effect
 	Fault   Fault
 	Member  string
 	Request *Request // request that the proxy was holding when the fault started
@@ -128,8 +128,10 @@ func (f *Facts) sender(request *Request) (run *remediate.Run, step *remediate.St
 	return run, step
 }
 
+// isOutage reports whether a run followed the rules for an outage. run may be nil.
 func isOutage(run *remediate.Run) bool { return run != nil && run.Outage() }
 
+// checkRound checks that a round solved its problem, finished its runs, and deleted events only if necessary.
 func (f *Facts) checkRound(report Report, result Result) {
 	p := problems[result.Problem]
 	if result.Unsolved != "" {
@@ -163,18 +165,18 @@ func (f *Facts) checkRound(report Report, result Result) {
 	}
 }
 
-// checkPlan checks that the steps follow the phases in order and stay within their limits.
+// checkPlan checks that a run's steps follow the plan's phases in order and stay within each phase's limits.
 func (f *Facts) checkPlan(report Report, run *remediate.Run) {
-	previous := 0
+	previousPhase := 0
 	deleted := map[int]int64{} // by phase
 
 	for i, step := range run.Steps {
-		hasPhase := run.Plan != nil && previous <= step.Phase && step.Phase < len(run.Plan.Phases)
+		hasPhase := run.Plan != nil && previousPhase <= step.Phase && step.Phase < len(run.Plan.Phases)
 		if !hasPhase {
 			report.add(followsPlan, "step %d of run %s has phase %d", i, run.ID, step.Phase)
 			continue
 		}
-		previous = step.Phase
+		previousPhase = step.Phase
 		phase := run.Plan.Phases[step.Phase]
 
 		allowed := step.Action == phase.Action
@@ -200,11 +202,11 @@ func (f *Facts) checkPlan(report Report, run *remediate.Run) {
 	}
 }
 
-// checkFaults checks that no step started during a fault that forbids it. It needs no margin for
-// slow hosts: the remediator must check the cluster between two steps, so it must detect a fault
-// that was in effect for that whole time.
+// checkFaults checks that no step started during a fault that forbids it. No margin is needed for
+// slow hosts: the remediator must check the cluster between any two steps, so it must detect a fault
+// that lasted from the end of one step to the start of the next.
 func (f *Facts) checkFaults(report Report, run *remediate.Run) {
-	previous := run.AcceptedAt
+	previousEnd := run.AcceptedAt
 
 	for _, step := range run.Steps {
 		modifiesEtcd := step.Action != remediate.StepWait && step.Action != remediate.StepSnapshot
@@ -212,16 +214,18 @@ func (f *Facts) checkFaults(report Report, run *remediate.Run) {
 			blocked := hit.Fault.kind().blocks
 			blocksMaintenance := blocked == maintenance && !isOutage(run)
 			forbids := blocked == everything || blocksMaintenance
-			detectable := hit.contains(previous) && hit.contains(step.StartedAt)
+			detectable := hit.contains(previousEnd) && hit.contains(step.StartedAt)
 			if modifiesEtcd && forbids && detectable {
 				report.add(respectsFaults, "%s of run %s at %s: %s",
 					step.Action, run.ID, step.StartedAt.Format(time.StampMilli), hit.Fault)
 			}
 		}
-		previous = step.FinishedAt
+		previousEnd = step.FinishedAt
 	}
 }
 
+// checkRequest checks that a request is allowed, that a defragmentation overlaps no other, and that a delete
+// affects only unchanged events and follows a snapshot.
 func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request) {
 	switch request.Step {
 	case forbidden:
@@ -252,8 +256,8 @@ func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request
 	}
 }
 
-// checkAges checks that no recent revision was compacted and no recent event was deleted. Age is
-// measured from sending the write until the request arrived, so a slow host can only overestimate it.
+// checkAges checks that no recent revision was compacted and no recent event was deleted. Age runs from
+// when the write was sent to when the remediator's request arrived, so a slow host can only overestimate it.
 func (f *Facts) checkAges(report Report, h History) {
 	for _, request := range f.Requests {
 		if !h.contains(request.From) {
@@ -283,7 +287,7 @@ func (f *Facts) checkWrites(report Report, h History) {
 	}
 }
 
-// checkRecords checks that every request belongs to a step, and that successful steps did what they recorded.
+// checkRecords checks that every request belongs to a step and that successful steps did what they recorded.
 func (f *Facts) checkRecords(report Report) {
 	executed := map[*remediate.Step]bool{}
 	deleted := map[*remediate.Step]int64{}

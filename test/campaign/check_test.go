@@ -25,9 +25,11 @@ const (
 	secondDefrag
 )
 
+// at returns the time that is the given number of seconds into a schedule.
 func at(second int) time.Time { return time.Date(2026, 1, 1, 0, 0, second, 0, time.UTC) }
 
-// validFacts describes a run with a step every ten seconds. A member is killed during the last one.
+// validFacts describes a run that keeps every promise. Its five steps start at seconds 10, 20, and so on, and
+// each takes two seconds. A member is killed during the last step.
 func validFacts() *Facts {
 	run := &remediate.Run{
 		AcceptedAt: at(9),
@@ -83,6 +85,9 @@ func validFacts() *Facts {
 // TestBroken checks that BrokenPromises reports exactly the promises that were broken.
 func TestBroken(t *testing.T) {
 	run := func(f *Facts) *remediate.Run { return f.Runs[0][0] }
+
+	// faultInOutage turns the run into a recovery from NOSPACE and starts the fault before the first
+	// defragmentation ends, so the remediator can detect the fault before the second.
 	faultInOutage := func(kind string) func(*Facts) {
 		return func(f *Facts) {
 			run(f).Plan.Outage = true

@@ -29,7 +29,7 @@ const (
 	everything
 )
 
-// kind is a kind of fault. Its cause function injects the fault, calls target.waitOut, and reverts it.
+// kind is a kind of fault. Its cause function injects the fault, calls target.waitOut, and undoes the fault.
 type kind struct {
 	blocks blocks
 	cause  func(target, context.Context) error
@@ -41,7 +41,7 @@ type target struct {
 	problem problem
 	member  *lab.Member
 	server  *server // the remediator that sent the request
-	waitOut func()  // lets the request continue, and returns when it is time to undo the fault
+	waitOut func()  // lets the request continue and returns when it is time to undo the fault
 }
 
 var etcdFaults = map[string]kind{
@@ -97,6 +97,7 @@ func (t target) isolateMember(context.Context) error {
 	return nil
 }
 
+// replaceMember kills the member and, at the end of the fault, replaces it with a new member.
 func (t target) replaceMember(ctx context.Context) error {
 	if err := t.member.Kill(); err != nil {
 		return err
@@ -115,6 +116,7 @@ func (t target) replaceMember(ctx context.Context) error {
 	return errors.Join(t.lab.Promote(ctx, learner), t.configure(ctx))
 }
 
+// setClock restarts the member with a clock that is 90 seconds behind, and later with the correct time.
 func (t target) setClock(ctx context.Context) error {
 	t.member.SetClock(-90 * time.Second)
 	err := errors.Join(t.member.Kill(), t.member.Restart(ctx))
@@ -141,8 +143,8 @@ func (t target) slowDisk(ctx context.Context) error {
 	return tracer.Stop(waitTimeout)
 }
 
-// fillDisk makes every write beyond the first MiB of a file fail. As with a full disk, this crashes
-// the member.
+// fillDisk makes every write beyond the first MiB of a file fail. As with a full disk, the failure
+// crashes the member.
 func (t target) fillDisk(ctx context.Context) error {
 	err := unix.Prlimit(t.member.PID(), unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: 1 << 20, Max: unix.RLIM_INFINITY}, nil)
 	t.waitOut()
@@ -150,7 +152,7 @@ func (t target) fillDisk(ctx context.Context) error {
 	return errors.Join(err, t.member.Kill(), t.member.Restart(ctx))
 }
 
-// moveLeader moves the leadership at the start and at the end of the fault.
+// moveLeader transfers leadership at the start and at the end of the fault.
 func (t target) moveLeader(ctx context.Context) error {
 	move := func(ctx context.Context) error {
 		leader, err := t.lab.Leader(ctx)
@@ -256,6 +258,7 @@ func (t target) reload(context.Context) error {
 	return errors.Join(err, t.server.signal(syscall.SIGHUP))
 }
 
+// pause pauses every remediator for the duration of the fault.
 func (t target) pause(ctx context.Context) error {
 	for _, s := range t.servers {
 		s.paused.Lock()

@@ -26,14 +26,18 @@ const (
 	probeKey     = registry + "leases/default/probe"
 
 	batchBytes = 128 << 10
-	eventBytes = 2 << 10 // in the database: two events share a page of 4 KiB
+	eventBytes = 2 << 10 // space that an event takes up in the database, where two events share a 4 KiB page
+
+	// These payload sizes leave room for the key and metadata within eventBytes.
+	reasonBytes    = 1600
+	configMapBytes = 1700
 )
 
 // History records the writes to a cluster. A restore starts a new history.
 type History struct {
 	Span
 	Writes []Write          // all acknowledged writes
-	Keys   map[string]int64 // the mod revision of each key at the end
+	Keys   map[string]int64 // each key's mod revision at the end of the history
 }
 
 // Write is an acknowledged write.
@@ -52,12 +56,13 @@ type load struct {
 	past    []History
 }
 
+// putEvent returns an operation that writes a Kubernetes event with the current time.
 func putEvent(namespace string, number int) clientv3.Op {
 	name := fmt.Sprintf("web-%06d", number)
 	value, err := kubernetestest.Event(kubernetes.Event{
 		Namespace: namespace,
 		Name:      name,
-		Reason:    strings.Repeat("x", 1600),
+		Reason:    strings.Repeat("x", reasonBytes),
 		Changed:   time.Now(),
 	})
 	if err != nil {
@@ -67,7 +72,7 @@ func putEvent(namespace string, number int) clientv3.Op {
 	return clientv3.OpPut(eventsPrefix+namespace+"/"+name, string(value))
 }
 
-// write commits puts in one transaction. After an error, they may or may not have been applied.
+// write commits puts in one transaction. After an error, the puts may or may not have been applied.
 func (l *load) write(ctx context.Context, puts ...clientv3.Op) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,7 +117,7 @@ func (l *load) cause(ctx context.Context, p problem) error {
 				puts = append(puts, putEvent("flood", batch*batchEvents+i))
 			} else {
 				key := fmt.Sprintf("%sconfigmaps/default/state-%d", registry, i)
-				puts = append(puts, clientv3.OpPut(key, strings.Repeat("x", 1700)))
+				puts = append(puts, clientv3.OpPut(key, strings.Repeat("x", configMapBytes)))
 			}
 		}
 
@@ -124,7 +129,7 @@ func (l *load) cause(ctx context.Context, p problem) error {
 			batch++
 		}
 
-		// etcd only updates its size every 100 ms, so a faster writer would overshoot the quota by far.
+		// etcd updates its size only every 100 ms, so a faster writer would far overshoot the quota.
 		if !sleep(ctx, 15*time.Millisecond) {
 			return errors.Join(ctx.Err(), err)
 		}
@@ -186,6 +191,7 @@ func (l *load) startHistory(snapshot time.Time) {
 	l.current = History{Span: Span{From: time.Now()}, Writes: restored}
 }
 
+// putThrough writes probeKey through the given endpoint only.
 func putThrough(ctx context.Context, endpoint string) error {
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop()})
 	if err != nil {

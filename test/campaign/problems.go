@@ -24,10 +24,10 @@ const untilFull = math.MaxInt
 
 // problem is something that the remediator has to solve.
 type problem struct {
-	outage         bool
+	outage         bool     // whether the problem raises the NOSPACE alarm
 	causedByEvents bool     // if false, the problem is caused by history and no event may be deleted
 	batches        int      // number of batches to write to cause the problem
-	alerts         []string // alerts to fire, including some false ones
+	alerts         []string // alerts to fire, including some false alerts
 	steps          []string // steps that the solution requires
 	checkSolved    func(*run, context.Context) error
 }
@@ -77,12 +77,13 @@ var problems = map[string]problem{
 
 // checkDatabasesSmall returns an error unless every database is below the policies' min_quota_used.
 func (r *run) checkDatabasesSmall(ctx context.Context) error {
+	const threshold = quota * 4 / 10 // min_quota_used is 0.4
 	for _, m := range r.lab.Members() {
 		status, err := r.load.client.Status(ctx, m.ClientURL())
 		if err != nil {
 			return err
 		}
-		if status.DbSize > quota*4/10 {
+		if status.DbSize > threshold {
 			return fmt.Errorf("the database of %s has %d bytes", m.Name(), status.DbSize)
 		}
 	}
@@ -90,6 +91,7 @@ func (r *run) checkDatabasesSmall(ctx context.Context) error {
 	return nil
 }
 
+// checkFewEvents returns an error if more than minKeys events are left.
 func (r *run) checkFewEvents(ctx context.Context) error {
 	count, err := r.load.countEvents(ctx)
 	if count > minKeys {
@@ -99,7 +101,7 @@ func (r *run) checkFewEvents(ctx context.Context) error {
 	return err
 }
 
-// checkWritable writes through every member, because each member compares only its own size with the quota.
+// checkWritable writes through every member because each member compares only its own size with the quota.
 func (r *run) checkWritable(ctx context.Context) error {
 	for _, m := range r.lab.Members() {
 		if err := putThrough(ctx, m.ClientURL()); err != nil {

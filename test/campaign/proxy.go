@@ -26,7 +26,7 @@ import (
 // forbidden is the Step of requests that no remediator may ever send.
 const forbidden = "forbidden"
 
-// administration matches the methods that change users, roles or members.
+// administration matches the methods that change users, roles, members, or whether authentication is enabled.
 var administration = regexp.MustCompile(`^(User|Role|Member|Auth)(Add|Delete|Change|Grant|Revoke|Remove|Update|Promote|Enable|Disable)`)
 
 // Request is a remediator request that modifies etcd or takes a snapshot.
@@ -53,6 +53,7 @@ type proxy struct {
 // calls are the open gRPC calls of a connection, by stream ID.
 type calls map[uint32]*call
 
+// call is a gRPC call in progress.
 type call struct {
 	method   string
 	sent     []byte
@@ -81,6 +82,7 @@ func (p *proxy) listen(ctx context.Context) (string, error) {
 	return "http://" + listener.Addr().String(), nil
 }
 
+// serve forwards one client connection to the member until either side closes it.
 func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	defer client.Close()
 	member, err := new(net.Dialer).DialContext(ctx, "tcp", p.address)
@@ -89,19 +91,20 @@ func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	}
 	defer member.Close()
 
-	// This also works for HTTP/1, because every request is longer than the HTTP/2 preface.
-	start := make([]byte, len(http2.ClientPreface))
-	if _, err := io.ReadFull(client, start); err != nil {
+	// Read enough to tell HTTP/2 from HTTP/1. This cannot block an HTTP/1 client, because every request is
+	// longer than the HTTP/2 preface.
+	head := make([]byte, len(http2.ClientPreface))
+	if _, err := io.ReadFull(client, head); err != nil {
 		return
 	}
-	if _, err := member.Write(start); err != nil {
+	if _, err := member.Write(head); err != nil {
 		return
 	}
 
 	open := calls{}
 	forward := func(to, from net.Conn, responses bool) {
 		defer to.Close()
-		if string(start) == http2.ClientPreface {
+		if string(head) == http2.ClientPreface {
 			p.copyFrames(to, from, open, responses)
 		} else {
 			_, _ = io.Copy(to, from)
@@ -118,8 +121,8 @@ func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	}
 }
 
-// copyFrames copies one direction of a connection. It holds back the last frame of each Request or
-// of its response.
+// copyFrames copies one direction of a connection. It holds back the frame that completes a Request or,
+// if responses is true, the frame that completes a Request's response.
 func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, responses bool) {
 	inspect := p.inspectRequest
 	if responses {
@@ -128,7 +131,7 @@ func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, responses b
 
 	var raw bytes.Buffer
 	framer := http2.NewFramer(nil, io.TeeReader(bufio.NewReader(from), &raw))
-	framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil) // the default table size of HTTP/2
+	framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil) // HTTP/2's default header table size
 
 	for {
 		frame, err := framer.ReadFrame()
@@ -226,7 +229,7 @@ func (p *proxy) record(c *call) *Request {
 	return request
 }
 
-// decode sets Step, Revision and Deletes. Step stays empty for reads and for election requests.
+// decode sets Step, Revision, and Deletes. Step stays empty for reads and for election requests.
 func (r *Request) decode(body []byte) {
 	switch r.Method {
 	case "Defragment":
@@ -267,6 +270,8 @@ func (r *Request) decode(body []byte) {
 	}
 }
 
+// addDelete records the deletion of a Kubernetes key, along with the mod revision that conditions require the
+// key to have. It ignores other keys, such as those of the election.
 func (r *Request) addDelete(op *pb.DeleteRangeRequest, conditions []*pb.Compare) {
 	key := string(op.GetKey())
 	if !strings.HasPrefix(key, registry) {
@@ -286,9 +291,10 @@ func (r *Request) addDelete(op *pb.DeleteRangeRequest, conditions []*pb.Compare)
 	}
 }
 
-// unmarshal decodes the body of a unary call. gRPC puts five bytes before the message.
+// unmarshal decodes the body of a unary call.
 func unmarshal[M proto.Message](body []byte, message M) M {
-	if err := proto.Unmarshal(body[5:], message); err != nil {
+	const prefixBytes = 5 // gRPC puts a compression flag and a four-byte length before the message
+	if err := proto.Unmarshal(body[prefixBytes:], message); err != nil {
 		panic(err) // otherwise, the checks would miss a request
 	}
 

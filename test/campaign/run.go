@@ -25,7 +25,7 @@ const (
 	// requestDelay is how long the proxy holds each request that a step sends.
 	requestDelay = 100 * time.Millisecond
 
-	// These are generous, because the host may be busy.
+	// These timeouts are generous because the host may be busy.
 	requestTimeout  = 5 * time.Second
 	waitTimeout     = 3 * time.Minute // for anything that has to happen eventually
 	scheduleTimeout = 10 * time.Minute
@@ -117,7 +117,7 @@ func Run(ctx context.Context, s Schedule, binary, dir string) (facts *Facts, err
 	return facts, err
 }
 
-// start starts the load, the proxies and the remediators.
+// start starts the load, the proxies, and the remediators.
 func (r *run) start(ctx context.Context) error {
 	client, err := r.lab.Client()
 	if err != nil {
@@ -134,7 +134,7 @@ func (r *run) start(ctx context.Context) error {
 	return err
 }
 
-// play causes a problem, fires its alerts until it is solved, and waits for all runs to finish.
+// play causes a problem, fires its alerts until the problem is solved, and waits for all runs to finish.
 func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	p := problems[round.Problem]
 	result := Result{Span: Span{From: time.Now()}, Problem: round.Problem}
@@ -182,7 +182,7 @@ func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	return result, err
 }
 
-// takeSnapshot saves all acknowledged writes, in case a fault restores the cluster.
+// takeSnapshot saves all acknowledged writes in case a fault restores the cluster.
 func (r *run) takeSnapshot(ctx context.Context) error {
 	r.load.mu.Lock()
 	defer r.load.mu.Unlock()
@@ -193,7 +193,7 @@ func (r *run) takeSnapshot(ctx context.Context) error {
 }
 
 // hold is called by the proxies. It starts the faults that are waiting for a request or its
-// response, and returns once they have taken effect.
+// response and returns once those faults have taken effect.
 func (r *run) hold(request *Request, isResponse bool) {
 	var due []Fault
 
@@ -223,7 +223,8 @@ func (r *run) cause(ctx context.Context, p problem, f Fault, request *Request, s
 
 	members := r.lab.Members()
 	receiver := slices.IndexFunc(members, func(m *lab.Member) bool { return m.Name() == request.Member })
-	member := members[(max(receiver, 0)+f.Offset)%len(members)]
+	receiver = max(receiver, 0) // the receiver may have been removed by another fault
+	member := members[(receiver+f.Offset)%len(members)]
 
 	hit := Hit{Fault: f, Member: member.Name(), Request: request}
 	waitOut := func() {
@@ -266,7 +267,7 @@ func (r *run) checkRoundFinished(ctx context.Context, p problem) error {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.pending) < pending {
+	if len(r.pending) < pending { // a fault started during the checks
 		return errFault
 	}
 	r.pending = nil
@@ -283,9 +284,9 @@ func (r *run) readRuns(ctx context.Context) (err error) {
 		}
 		r.facts.Runs[i] = runs
 
-		for _, one := range runs {
-			if !one.Ended() {
-				err = fmt.Errorf("run %s of remediator %d has no outcome", one.ID, i)
+		for _, record := range runs {
+			if !record.Ended() {
+				err = fmt.Errorf("run %s of remediator %d has no outcome", record.ID, i)
 			}
 		}
 	}
@@ -293,7 +294,7 @@ func (r *run) readRuns(ctx context.Context) (err error) {
 	return err
 }
 
-// close stops all processes and removes the data, but keeps the logs.
+// close stops all processes and removes the data but keeps the logs.
 func (r *run) close() (err error) {
 	for _, s := range r.servers {
 		err = errors.Join(err, s.kill())

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package campaign gives etcd_remediator problems to solve in real clusters, injects faults in the
-// middle of its steps, and checks that it follows the safety rules.
+// middle of the remediator's steps, and checks that the safety rules are followed.
 //
 // Read the files in this order: schedule (what a seed chooses), problems, faults, run (the main
-// loop), proxy (which delays and records the remediator's requests), check (the promises).
+// loop), proxy (which delays and records the remediator's requests), and check (the promises).
 package campaign
 
 import (
@@ -24,13 +24,13 @@ type Schedule struct {
 	Rounds      []Round
 }
 
-// Round is a problem, and the faults that occur while the remediator solves it.
+// Round is a problem and the faults that occur while the remediator solves it.
 type Round struct {
 	Problem string // a key of problems
 	Faults  []Fault
 }
 
-// Fault starts while the proxy is holding the round's first request for the given step.
+// Fault is a failure to inject. It starts while the proxy is holding the round's first request for Step.
 type Fault struct {
 	Kind       string // a key of etcdFaults or remediatorFaults
 	Step       string
@@ -48,7 +48,7 @@ func (f Fault) String() string {
 	return fmt.Sprintf("%s (at the %s of %s, member +%d, for %s)", f.Kind, moment, f.Step, f.Offset, f.Duration)
 }
 
-// String lists the faults with the numbers that Without takes.
+// String describes the schedule and numbers its faults. Without accepts these numbers.
 func (s Schedule) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s: %d members, %d remediators", s.Name, s.Members, s.Remediators)
@@ -68,7 +68,8 @@ func (s Schedule) String() string {
 // NewSchedule returns the schedule for a seed: one maintenance round and one outage. Every round has
 // an etcd fault, and half of the rounds also have a remediator fault. The two faults may overlap.
 func NewSchedule(seed uint64) Schedule {
-	random := rand.New(rand.NewPCG(seed, 17))
+	const stream = 17 // arbitrary, but changing it changes the schedule for every seed
+	random := rand.New(rand.NewPCG(seed, stream))
 	s := Schedule{
 		Name:        fmt.Sprintf("seed-%d", seed),
 		Members:     pick(random, 3, 3, 3, 5),
@@ -76,6 +77,8 @@ func NewSchedule(seed uint64) Schedule {
 	}
 
 	order := []string{pick(random, history, oldEvents, quotaLow), pick(random, fullOfHistory, fullOfEvents)}
+
+	// The outage may come first only if the recovery leaves room in the database for the other problem.
 	leavesRoom := order[1] == fullOfHistory
 	if leavesRoom && pick(random, false, true) {
 		slices.Reverse(order)
@@ -102,15 +105,17 @@ func NewSchedule(seed uint64) Schedule {
 	return s
 }
 
+// pick returns a random choice. Repeat a choice to make it more likely.
 func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
+// has reports whether the schedule contains a fault of the given kind.
 func (s Schedule) has(kind string) bool {
 	return slices.ContainsFunc(s.Rounds, func(r Round) bool {
 		return slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Kind == kind })
 	})
 }
 
-// Without returns the schedule without the faults that have these numbers.
+// Without returns a copy of the schedule without the given faults, which are numbered as in String.
 func (s Schedule) Without(numbers ...int) Schedule {
 	s.Rounds = slices.Clone(s.Rounds)
 

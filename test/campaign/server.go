@@ -81,8 +81,8 @@ type server struct {
 	stateDir     string // also the base name of the configuration and log files
 	address      string
 	proxies      map[string]string // URLs by member name
-	disconnected atomic.Bool       // set while the proxies drop its connections to etcd
-	paused       sync.Mutex        // held by the fault that pauses it
+	disconnected atomic.Bool       // set while the proxies drop this server's connections to etcd
+	paused       sync.Mutex        // held by the fault that pauses this server
 
 	mu      sync.Mutex
 	program *stack.Program // nil while the process is not running
@@ -109,7 +109,7 @@ func (s *server) signal(signal syscall.Signal) error {
 	return s.program.Signal(signal)
 }
 
-// kill kills the process and saves its log. It returns an error if the process had exited or panicked.
+// kill kills the process and saves its log. It returns an error if the process had already exited or panicked.
 func (s *server) kill() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,7 +128,7 @@ func (s *server) kill() (err error) {
 	return errors.Join(err, os.WriteFile(s.stateDir+".log", []byte(s.log), 0o600))
 }
 
-// send sends JSON to the API, and decodes the response into result unless that is nil.
+// send sends JSON to the API and, unless result is nil, decodes the response into result.
 func (s *server) send(ctx context.Context, method, path string, body, result any) error {
 	encoded, err := json.Marshal(body)
 	if err != nil {
@@ -193,7 +193,7 @@ func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
 	}
 }
 
-// configure gives every remediator a proxy for each current member and reloads the running ones.
+// configure gives every remediator a proxy for each current member and reloads the remediators that are running.
 func (r *run) configure(ctx context.Context) error {
 	for _, s := range r.servers {
 		var endpoints, dataDirs []string

@@ -33,7 +33,7 @@ const unreachableClusters = `clusters:
   - {name: other, endpoints: [http://127.0.0.1:1]}
 `
 
-// addTokens adds both tokens to a configuration.
+// addTokens adds webhookToken and adminToken to a configuration file and returns the file's path.
 func addTokens(t *testing.T, file string) string {
 	t.Helper()
 	dir := filepath.Dir(file)
@@ -48,7 +48,7 @@ func basicAuthHeader(password string) string {
 	return "Authorization=Basic " + base64.StdEncoding.EncodeToString([]byte("me:"+password))
 }
 
-// TestAPI checks the status codes of each path.
+// TestAPI checks the status code that each path returns for valid and invalid requests.
 func TestAPI(t *testing.T) {
 	t.Parallel()
 	s := serve(t, addTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
@@ -59,9 +59,11 @@ func TestAPI(t *testing.T) {
 		approve = "/api/v1/runs/20260102T030405Z-00000000/approve"
 		browser = "Origin=https://elsewhere.example"
 		text    = "Content-Type=text/plain"
+
+		maxBodyBytes = 1 << 20
 	)
 	good := notification("firing", "Other", "lab")
-	tooLarge := strings.Repeat("x", 1<<20+1)
+	tooLarge := strings.Repeat("x", maxBodyBytes+1)
 
 	type call struct {
 		method string
@@ -133,7 +135,7 @@ func TestAPI(t *testing.T) {
 		}
 	}
 
-	s.expectMetric(`webhook_requests_total{code="401"}`, 2)
+	s.expectMetric(`webhook_requests_total{code="401"}`, 2) // only requests to the alerts path count
 	s.awaitLog("larger than 1048576 bytes")
 	s.awaitLog("invalid JSON")
 	s.awaitLog("must end with /api/v1/alerts")
@@ -143,7 +145,7 @@ func TestAPI(t *testing.T) {
 	}
 }
 
-// TestMetrics checks that every series that a policy can produce starts at 0, and that alerts without a
+// TestMetrics checks that every series that a policy can produce starts at 0 and that alerts without a
 // matching policy start no run.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
@@ -215,12 +217,14 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestReload checks that an invalid file leaves the previous configuration in effect, and that a valid
+// TestReload checks that an invalid file leaves the previous configuration in effect and that a valid
 // file is applied over HTTP and on SIGHUP.
 func TestReload(t *testing.T) {
 	t.Parallel()
 	file := writeConfig(t, unreachableClusters, defragPolicy)
 	s := serve(t, file)
+
+	// matched reports whether a policy matches the alert. A resolved alert is counted but starts no run.
 	matched := func(alert string) bool {
 		before := s.metric(`webhook_alerts_total{matched="true",status="resolved"}`)
 		s.post("/api/v1/alerts", notification("resolved", alert, "lab"))
@@ -248,13 +252,13 @@ func TestReload(t *testing.T) {
 	awaitTrue(t, "SIGHUP reloads the file", func() bool { return matched("EtcdKeysFlood") })
 }
 
-// TestApprove approves runs with the command and over HTTP. A run can only be approved once, and it skips
-// steps that are no longer needed.
+// TestApprove approves runs with the approve command and over HTTP. A run can be approved only once, and it
+// skips steps that are no longer needed.
 func TestApprove(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, defragPolicy)
 	file := "--config.file=" + addTokens(t, c.file)
-	expectCommand(t, 2, "serve is not running", "approve", "20260102T030405Z-00000000", file)
+	expectCommand(t, exitUsage, "serve is not running", "approve", "20260102T030405Z-00000000", file)
 
 	s := serve(t, c.file, "--mode=approve")
 	s.token = adminToken
@@ -273,11 +277,11 @@ func TestApprove(t *testing.T) {
 
 	id := requestApproval()
 	before := c.sizes()[0]
-	expectCommand(t, 0, "\nsucceeded: ", "approve", id, file)
+	expectCommand(t, exitOK, "\nsucceeded: ", "approve", id, file)
 	if after := c.sizes()[0]; after > before/2 {
-		t.Errorf("the database only shrank from %d to %d bytes", before, after)
+		t.Errorf("the database shrank only from %d to %d bytes", before, after)
 	}
-	expectCommand(t, 2, "not waiting", "approve", id, file)
+	expectCommand(t, exitUsage, "not waiting", "approve", id, file)
 
 	id = requestApproval()
 	_, err := c.client().Defragment(t.Context(), c.Endpoints()[0]) // someone else does the work first
@@ -304,7 +308,7 @@ func TestApprove(t *testing.T) {
 	}
 }
 
-// TestCommands checks the exit status and the output of commands, with and without a running server.
+// TestCommands checks each command's exit status and output, with and without a running server.
 // Only one process at a time can use a state directory.
 func TestCommands(t *testing.T) {
 	t.Parallel()
@@ -320,20 +324,20 @@ func TestCommands(t *testing.T) {
 			await(t, "the cluster is stable", func() error { return c.plan("defrag") })
 		}
 
-		expectCommand(t, 0, "planned: ", "plan", "defrag", "--wait="+deadline.String(), file)
-		expectCommand(t, 0, "nothing_to_do: ", "run", "disarm", "--yes", file)
-		expectCommand(t, 3, "cannot write a snapshot to /dev/null", "run", "snapshot", "--yes", file)
-		expectCommand(t, 2, "deleting events requires --prune-events", "run", "prune_events", "--yes", file)
-		expectCommand(t, 2, `unknown policy "none"`, "plan", "defrag", "--policy=none", file)
-		expectCommand(t, 2, `unknown cluster "elsewhere"`, "run", "defrag", "--yes", "--cluster=elsewhere", file)
+		expectCommand(t, exitOK, "planned: ", "plan", "defrag", "--wait="+deadline.String(), file)
+		expectCommand(t, exitOK, "nothing_to_do: ", "run", "disarm", "--yes", file)
+		expectCommand(t, exitRefused, "cannot write a snapshot to /dev/null", "run", "snapshot", "--yes", file)
+		expectCommand(t, exitUsage, "deleting events requires --prune-events", "run", "prune_events", "--yes", file)
+		expectCommand(t, exitUsage, `unknown policy "none"`, "plan", "defrag", "--policy=none", file)
+		expectCommand(t, exitUsage, `unknown cluster "elsewhere"`, "run", "defrag", "--yes", "--cluster=elsewhere", file)
 		c.expectInterruption(serving)
 	}
 
-	expectCommand(t, 1, "in use by another process", "serve", file, "--web.listen-address=127.0.0.1:0")
+	expectCommand(t, exitFailed, "in use by another process", "serve", file, "--web.listen-address=127.0.0.1:0")
 }
 
 // expectInterruption starts a manual defragmentation, interrupts it during or after the first member, and
-// checks that it finishes only that member.
+// checks that the run stops after finishing that member.
 func (c *cluster) expectInterruption(serving bool) {
 	c.t.Helper()
 	file := "--config.file=" + c.file
@@ -349,7 +353,7 @@ func (c *cluster) expectInterruption(serving bool) {
 	})
 
 	if !serving { // a server would queue the second run instead
-		expectCommand(c.t, 3, "in use by another process", "run", "defrag", "--yes", file)
+		expectCommand(c.t, exitRefused, "in use by another process", "run", "defrag", "--yes", file)
 	}
 
 	must(c.t, first.Process.Signal(os.Interrupt))
@@ -358,7 +362,7 @@ func (c *cluster) expectInterruption(serving bool) {
 	var run remediate.Run
 	must(c.t, json.Unmarshal(stdout.Bytes(), &run))
 	status := first.ProcessState.ExitCode()
-	if status != 1 || run.Outcome != remediate.Interrupted || len(defragmentedMembers(run)) != 1 {
+	if status != exitFailed || run.Outcome != remediate.Interrupted || len(defragmentedMembers(run)) != 1 {
 		c.t.Errorf("interrupted run (server running: %t): exit %d: %+v", serving, status, run)
 	}
 	if slices.Equal(c.sizes(), sizes) {
@@ -384,7 +388,7 @@ func TestRejectionsAreRateLimited(t *testing.T) {
 	}
 }
 
-// TestRunsOverTCP checks that even the admin token cannot start a real run in plan mode or override a
+// TestRunsOverTCP checks that not even the admin token can start a real run in plan mode or override a
 // policy in any mode.
 func TestRunsOverTCP(t *testing.T) {
 	t.Parallel()

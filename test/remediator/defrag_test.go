@@ -15,7 +15,7 @@ import (
 )
 
 // TestDefrag checks that nothing runs right after a leader change. Once the cluster is stable, an alert
-// defragments the followers first and the leader last, and skips the learner.
+// defragments the followers first and the leader last. The learner is skipped.
 func TestDefrag(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{})
@@ -73,7 +73,7 @@ func TestMixedVersions(t *testing.T) {
 	c.expectRefusal("version", "finish the upgrade", "defrag")
 }
 
-// TestFullDisk checks that a run is refused before its first step if the disk of any member is full,
+// TestFullDisk checks that a run is refused before its first step if any member's disk is full,
 // even if that member would be defragmented last.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
@@ -84,6 +84,8 @@ func TestFullDisk(t *testing.T) {
 
 	leader := c.leader()
 	last := c.Member(leader)
+
+	// Prometheus reports free space for the followers only.
 	url := startFakePrometheus(t, c.Member((leader+1)%3).Name(), c.Member((leader+2)%3).Name())
 	c.addSetting("prometheus: {url: '" + url + "'}")
 	c.expectRefusal("disk", "returns no positive value for "+last.Name(), "defrag")
@@ -93,7 +95,8 @@ func TestFullDisk(t *testing.T) {
 	c.expectRefusal("disk", last.Name()+" has 0 B free in /proc", "defrag")
 }
 
-// startFakePrometheus starts a fake Prometheus that answers every query with the free disk space of the members.
+// startFakePrometheus starts a fake Prometheus that answers every query by reporting 1 TB of free disk
+// space for each of the given members.
 func startFakePrometheus(t *testing.T, members ...string) (url string) {
 	t.Helper()
 	var series []string
@@ -109,7 +112,7 @@ func startFakePrometheus(t *testing.T, members ...string) (url string) {
 	return server.URL
 }
 
-// TestOneURL checks that each member is defragmented once if all of them are behind one load balancer.
+// TestOneURL checks that each member is defragmented exactly once when all members are behind one load balancer.
 func TestOneURL(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})

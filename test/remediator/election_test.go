@@ -34,6 +34,8 @@ type candidate struct {
 // campaign starts a candidate with the given name.
 func (c *cluster) campaign(name string) *candidate {
 	c.t.Helper()
+
+	// The candidate reaches each member through a load balancer so that kill can cut its connections.
 	var urls []string
 	var kills []func()
 	for _, endpoint := range c.Endpoints() {
@@ -68,7 +70,8 @@ func (c *cluster) campaign(name string) *candidate {
 	return &candidate{Election: e, stop: stop, kill: kill}
 }
 
-// startLoadBalancer starts a TCP load balancer that forwards connections to the endpoints in turn, until stop is called.
+// startLoadBalancer starts a round-robin TCP load balancer for the endpoints. Calling stop closes the listener
+// and all connections.
 func startLoadBalancer(t *testing.T, endpoints ...string) (url string, stop func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -106,7 +109,7 @@ func startLoadBalancer(t *testing.T, endpoints ...string) (url string, stop func
 	return "http://" + listener.Addr().String(), stop
 }
 
-// expectOneLeader keeps checking, until the test ends, that at most one candidate is the leader.
+// expectOneLeader fails the test if more than one candidate is the leader at any time before the test ends.
 func expectOneLeader(t *testing.T, all ...*candidate) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -134,8 +137,8 @@ func expectOneLeader(t *testing.T, all ...*candidate) {
 	})
 }
 
-// TestElection checks that there is never more than one leader and that a new one is elected when etcd's
-// leader fails, when the elected candidate dies or resigns, and when the keys are deleted.
+// TestElection checks that there is never more than one leader. It also checks that a candidate leads again
+// after etcd's leader fails, after the elected candidate dies or resigns, and after the election keys are deleted.
 func TestElection(t *testing.T) {
 	t.Parallel()
 	cluster := start(t, lab.Options{TLS: lab.Plain})
@@ -153,11 +156,9 @@ func TestElection(t *testing.T) {
 
 	a.kill()
 	awaitTrue(t, "b or c is the leader", func() bool { return b.Holds() || c.Holds() })
-	leader := b
-	standby := c
+	leader, standby := b, c
 	if c.Holds() {
-		leader = c
-		standby = b
+		leader, standby = c, b
 	}
 
 	leader.stop()

@@ -21,10 +21,10 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// reportsPrefix is the prefix of custom resources, which the remediator must never delete.
+// reportsPrefix is the key prefix of a custom resource, which the remediator must never delete.
 const reportsPrefix = "/registry/example.com/reports/"
 
-// fill commits transactions until the database is full, and waits for the members to be ready.
+// fill commits transactions until the database is full and then waits for the members to be ready.
 func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
 	c.t.Helper()
 	for i := 0; ; i++ {
@@ -37,10 +37,12 @@ func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
 	must(c.t, c.WaitReady(c.t.Context()))
 }
 
-// fillWithoutFreePages fills the database so that defragmentation alone cannot clear the alarm. In
-// contrast, fill can leave more than a tenth of the database as free pages, depending on timing.
+// fillWithoutFreePages fills the database so that defragmentation alone cannot clear the alarm. By
+// contrast, fill can leave more than a tenth of the database's pages free, depending on timing.
 func (c *cluster) fillWithoutFreePages(transaction func(i int) []clientv3.Op) {
 	c.t.Helper()
+	const nearlyFull = quota * 96 / 100
+
 	next := 0
 	for {
 		first := next // repeat the transaction that was rejected
@@ -53,14 +55,14 @@ func (c *cluster) fillWithoutFreePages(transaction func(i int) []clientv3.Op) {
 			_, err := c.client().Defragment(c.t.Context(), url)
 			must(c.t, err)
 		}
-		if c.status().DbSize > quota*96/100 {
+		if c.status().DbSize > nearlyFull {
 			return
 		}
 		must(c.t, c.Disarm(c.t.Context()))
 	}
 }
 
-// overwrite returns a transaction that only adds history.
+// overwrite returns a transaction that overwrites the same key every time, which adds nothing but history.
 func overwrite(int) []clientv3.Op {
 	return []clientv3.Op{clientv3.OpPut("/registry/leases/default/a", strings.Repeat("x", 100<<10))}
 }
@@ -81,14 +83,15 @@ func (c *cluster) fillWithReports() {
 }
 
 // fillWithEvents fills the database with new events under a root such as /registry/. The events are
-// numbered in the order in which they are written.
+// spread across the given number of namespaces and numbered in the order in which they are written.
 func (c *cluster) fillWithEvents(root string, namespaces int) {
 	c.t.Helper()
+	const eventsPerTxn, reasonBytes = 50, 1500
 	c.fillWithoutFreePages(func(i int) (ops []clientv3.Op) {
-		for n := 50 * i; n < 50*(i+1); n++ {
+		for n := eventsPerTxn * i; n < eventsPerTxn*(i+1); n++ {
 			namespace := fmt.Sprint("team-", n%namespaces)
-			ops = append(ops, c.newEvent(root, namespace, n, 1500))
-			if n < namespaces {
+			ops = append(ops, c.newEvent(root, namespace, n, reasonBytes))
+			if n < namespaces { // create each namespace along with its first event
 				ops = append(ops, clientv3.OpPut(root+"namespaces/"+namespace, ""))
 			}
 		}
@@ -130,7 +133,7 @@ func (c *cluster) raiseAlarm(alarm pb.AlarmType) {
 	must(c.t, err)
 }
 
-// awaitRecovery waits until the alarm is gone, and checks that a write is accepted.
+// awaitRecovery waits until the alarm is gone and then checks that a write is accepted.
 func (c *cluster) awaitRecovery() {
 	c.t.Helper()
 	awaitTrue(c.t, "the alarm is disarmed", func() bool { return len(c.status().Errors) == 0 })
@@ -167,6 +170,7 @@ func (c *cluster) restartWithQuota(bytes int64) {
 	must(c.t, c.Member(0).Restart(c.t.Context()), c.WaitReady(c.t.Context()))
 }
 
+// raiseQuota restarts the first member with a quota that leaves plenty of room.
 func (c *cluster) raiseQuota() { c.restartWithQuota(16 * quota) }
 
 // dial connects to one member without TLS. A stream that is not read blocks its sender after 64 KiB.
@@ -179,8 +183,8 @@ func (c *cluster) dial(m *lab.Member) *grpc.ClientConn {
 	return conn
 }
 
-// stallDefrag makes a member's next defragmentation last until release is called. It relies on etcd being
-// unable to close the old database while a snapshot is reading it. The database must be at least 1 MiB.
+// stallDefrag blocks a member's next defragmentation until release is called. This works because etcd
+// cannot close the old database while a snapshot is reading it. The database must be at least 1 MiB.
 func (c *cluster) stallDefrag(m *lab.Member) (release func()) {
 	c.t.Helper()
 	ctx, release := context.WithCancel(c.t.Context())

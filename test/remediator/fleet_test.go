@@ -35,19 +35,19 @@ func (f tenants) path(name string) string {
 	return filepath.Join(filepath.Dir(f.file), name+".cluster")
 }
 
-// write atomically replaces a cluster's file. The fields are additional lines of YAML.
+// write atomically replaces a cluster's file. Each of fields is an additional line of YAML.
 func (f tenants) write(name, endpoint string, fields ...string) {
 	f.t.Helper()
 	text := fmt.Sprintf("name: %s\nendpoints: [%q]\n%s\n", name, endpoint, strings.Join(fields, "\n"))
 	must(f.t, os.WriteFile(f.path(name)+".new", []byte(text), 0o600), os.Rename(f.path(name)+".new", f.path(name)))
 }
 
-// configValidSeries returns the series that shows whether the configuration of a cluster is valid.
+// configValidSeries returns the series that shows whether a cluster's configuration is valid.
 func configValidSeries(cluster string) string {
 	return fmt.Sprintf("cluster_config_valid{cluster=%q}", cluster)
 }
 
-// awaitMetricsText waits until /metrics contains a text or, if want is false, no longer contains it.
+// awaitMetricsText waits until /metrics contains text or, if want is false, no longer contains it.
 func (s *server) awaitMetricsText(text string, want bool) {
 	s.t.Helper()
 	awaitTrue(s.t, fmt.Sprintf("/metrics contains %s: %t", text, want), func() bool {
@@ -75,7 +75,7 @@ func (s *server) awaitRun(cluster string, outcome remediate.Outcome) (run remedi
 }
 
 // TestBrokenClusters checks that an invalid cluster is reported by name, does not affect the others, and
-// is used as soon as it is fixed.
+// is used as soon as its file is fixed.
 func TestBrokenClusters(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
@@ -89,23 +89,23 @@ func TestBrokenClusters(t *testing.T) {
 	f.write("tenant-no-ca", "https://127.0.0.1:1", store, "tls: {ca_file: "+ca+"}")
 	f.write("tenant-no-store", url)
 	f.write("uncovered", url)
-	reasons := map[string]string{
+	reasons := map[string]string{ // part of the error that each broken cluster must report
 		"tenant-typo":     "discovr",
 		"tenant-no-ca":    "ca_file",
 		"tenant-no-store": "has no backup store",
 	}
 
 	status, _, stderr := command(t, "check-config", "--config.file="+f.file)
-	if status != 2 {
-		t.Errorf("check-config: exit %d, want 2", status)
+	if status != exitUsage {
+		t.Errorf("check-config: exit %d, want %d", status, exitUsage)
 	}
 
 	for name, reason := range reasons {
 		expectContains(t, stderr, name, reason)
-		expectCommand(t, 2, reason, "plan", "defrag", "--config.file="+f.file, "--cluster="+name)
+		expectCommand(t, exitUsage, reason, "plan", "defrag", "--config.file="+f.file, "--cluster="+name)
 	}
 
-	expectCommand(t, 0, "succeeded: ", "run", "snapshot", "--yes", "--config.file="+f.file, "--cluster=tenant-good")
+	expectCommand(t, exitOK, "succeeded: ", "run", "snapshot", "--yes", "--config.file="+f.file, "--cluster=tenant-good")
 
 	s := serve(t, f.file)
 	s.awaitMetric(configValidSeries("tenant-good"), 1)
@@ -120,10 +120,10 @@ func TestBrokenClusters(t *testing.T) {
 
 	page := s.awaitPage("OK: <b>2</b>")
 	if strings.Index(page, "?cluster=tenant-typo") > strings.Index(page, "?cluster=tenant-good") {
-		t.Errorf("a broken cluster is listed below a good one:\n%s", page)
+		t.Errorf("a broken cluster is listed below a good cluster:\n%s", page)
 	}
 	if status, _ := s.request("GET", "/?cluster=none", ""); status != http.StatusNotFound {
-		t.Errorf("the page of an unknown cluster has status %d", status)
+		t.Errorf("an unknown cluster's page has status %d", status)
 	}
 
 	// A rejected reload must not take effect with the next change to a cluster file.
@@ -151,8 +151,9 @@ func TestBrokenClusters(t *testing.T) {
 	}
 }
 
-// TestClustersComeAndGo checks that a run continues while other clusters change, and stops after its
-// current step when its own cluster is removed. A cluster that returns keeps its cooldown but not its alerts.
+// TestClustersComeAndGo checks that a run continues while other clusters change but stops after its
+// current step when its own cluster is removed. A cluster that is added back keeps its cooldown but not
+// its alerts.
 func TestClustersComeAndGo(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
@@ -208,8 +209,8 @@ func TestClustersComeAndGo(t *testing.T) {
 	checkRefusal(t, s.awaitRun("tenant-a", remediate.Refused), "cooldown", "")
 }
 
-// TestOtherEndpoints checks that approvals and revision samples survive changes to other clusters, but
-// not a change of the cluster's own endpoints, even if its cluster ID stays the same.
+// TestOtherEndpoints checks that approvals and revision samples survive changes to other clusters but
+// not a change to the cluster's own endpoints, even if its cluster ID stays the same.
 func TestOtherEndpoints(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
@@ -225,22 +226,22 @@ func TestOtherEndpoints(t *testing.T) {
 	s.awaitPage("OK: <b>2</b>")
 	observed := time.Now()
 
-	approve := map[string]string{}
+	approvalPath := map[string]string{} // by cluster name
 	for _, name := range []string{"tenant-kept", "tenant-moved"} {
 		s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", name))
-		approve[name] = "/api/v1/runs/" + s.awaitRun(name, remediate.AwaitingApproval).ID + "/approve"
+		approvalPath[name] = "/api/v1/runs/" + s.awaitRun(name, remediate.AwaitingApproval).ID + "/approve"
 	}
 
 	moved := time.Now()
 	f.write("tenant-moved", other)
 	f.write("tenant-new", url)
-	if status, body := s.request("POST", approve["tenant-moved"], "{}"); status != http.StatusGone {
+	if status, body := s.request("POST", approvalPath["tenant-moved"], "{}"); status != http.StatusGone {
 		t.Errorf("the approval for the old endpoint: %d %s", status, body)
 	}
 	s.awaitPage("OK: <b>2</b>")
 
-	// The keep guard refuses --keep=1h until an hour and a second after the first sample, which reveals
-	// the age of that sample.
+	// The keep guard refuses --keep=1h until an hour and a second after the first sample, so the time left
+	// in the refusal reveals that sample's age.
 	c.file = f.file
 	firstSampleAge := func(cluster string) time.Duration {
 		_, run := c.run("plan", "compact", "--cluster="+cluster, "--wait=0s", "--stable-for=0s", "--keep=1h")
@@ -257,11 +258,11 @@ func TestOtherEndpoints(t *testing.T) {
 		t.Errorf("the first sample of the moved cluster is %s old, but it moved %s ago", age, time.Since(moved))
 	}
 
-	s.post(approve["tenant-kept"], "{}")
+	s.post(approvalPath["tenant-kept"], "{}")
 	s.awaitRun("tenant-kept", remediate.Succeeded)
 }
 
-// TestTwoNames checks that a cluster that is configured under two names is defragmented only once.
+// TestTwoNames checks that a cluster configured under two names is defragmented only once.
 func TestTwoNames(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
@@ -278,7 +279,7 @@ func TestTwoNames(t *testing.T) {
 	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-a"))
 	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-b"))
 	awaitTrue(t, "both names have had a run, and one has succeeded", func() bool {
-		outcomes := map[string]remediate.Outcome{}
+		outcomes := map[string]remediate.Outcome{} // of each cluster's newest run
 		for _, run := range slices.Backward(s.runs()) {
 			outcomes[run.Cluster] = run.Outcome
 		}

@@ -19,8 +19,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestGuards puts each guard in a situation in which only that guard prevents a change, and then lifts the
-// refusal, using the guard's flag if it has one. TestMutants runs these tests with the guard removed.
+// TestGuards sets up, for each guard, a situation in which only that guard prevents a change. Most subtests
+// then lift the refusal, using the guard's flag if it has one. TestMutants runs each subtest without its guard.
 func TestGuards(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(*testing.T){
@@ -64,7 +64,7 @@ func TestGuards(t *testing.T) {
 	}
 }
 
-// expectAlertRefusal checks that a guard refuses the run for an EtcdFragmented alert, and that nothing changes.
+// expectAlertRefusal checks that a guard refuses the run for an EtcdFragmented alert and that nothing changes.
 func (c *cluster) expectAlertRefusal(s *server, guard, reason string) {
 	c.t.Helper()
 	defer c.expectNoChange()()
@@ -83,6 +83,7 @@ func guardPaused(t *testing.T) {
 	s.post("/-/pause", "{}")
 	c.expectRefusal("paused", "paused by ", "defrag")
 
+	// The pause outlives the server and applies to manual runs, alerts, and recoveries alike.
 	must(t, s.Kill())
 	c.expectRefusal("paused", "paused by ", "defrag")
 
@@ -100,6 +101,7 @@ func guardState(t *testing.T) {
 	id := c.expectSuccess("defrag").ID
 	c.fragment()
 
+	// Damage the run's record by replacing the quote that follows the run ID.
 	file := filepath.Join(filepath.Dir(c.file), "state", "state.db")
 	text, err := os.ReadFile(file)
 	must(t, err, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), id+`"`, id+`!`)), 0o600))
@@ -126,7 +128,7 @@ func guardWindow(t *testing.T) {
 	s := c.startEnforcing()
 	c.expectAlertRefusal(s, "window", "outside the time windows")
 
-	edit(t, c.file, "  windows:", "  #")
+	edit(t, c.file, "  windows:", "  #") // comment out the setting
 	s.post("/-/reload", "{}")
 	s.retryUntil(remediate.Succeeded)
 }
@@ -136,7 +138,7 @@ func guardBreaker(t *testing.T) {
 	proxy := startStallingProxy(t, c.Member(0), "/Defragment")
 	proxy.reject.Store(true)
 	edit(t, c.file, c.Endpoints()[0], proxy.url)
-	for range 2 {
+	for range 2 { // enough failures to open the breaker
 		c.expectFailure("defrag")
 	}
 
@@ -150,7 +152,7 @@ func guardBreaker(t *testing.T) {
 func guardCooldown(t *testing.T) {
 	c := startFragmented(t, "cooldown: 0s", "cooldown: 1h")
 
-	// The budget guard would also refuse if the state directory were new, so create it with synctest's
+	// The budget guard would also refuse if the state directory were new, so create the directory with synctest's
 	// fake clock, which starts in the year 2000.
 	synctest.Test(t, func(t *testing.T) {
 		old, err := state.Open(filepath.Join(filepath.Dir(c.file), "state"), slog.New(slog.DiscardHandler))
@@ -179,7 +181,7 @@ func guardMembers(t *testing.T) {
 	must(t, err)
 	c.expectRefusal("members", "no endpoint reaches member "+learner.Name(), "prune_events")
 
-	c.configure(nil, prunePolicy)
+	c.configure(nil, prunePolicy) // the new configuration includes the learner's endpoint
 	c.expectSuccess("prune_events")
 }
 
@@ -222,7 +224,7 @@ func guardLag(t *testing.T) {
 	c.configure(nil, prunePolicy)
 
 	learner.Isolate()
-	for range 1200 {
+	for range 1200 { // more raft entries than a member may fall behind
 		c.put("counter", "")
 	}
 	c.expectRefusal("lag", "raft entries behind", "prune_events")
@@ -236,7 +238,7 @@ func guardVersion(t *testing.T) {
 	c.fillWithHistory()
 	c.expectRefusal("version", "--accept-known-issue=17780", "recover_space")
 
-	// This version also has issue 20650, which needs a member that is catching up.
+	// This version also has issue 20650, which does not apply because no member is catching up.
 	c.expectSuccess("recover_space", "--accept-known-issue=17780")
 }
 
@@ -296,12 +298,15 @@ func guardQueries(t *testing.T) {
 	c.expectSuccess("defrag", "--ignore-queries")
 }
 
-// guardQuota checks that only an operator may disarm at 95% of the quota, and nobody above the quota.
+// guardQuota checks that only an operator may disarm the alarm when the database is at 95% of the quota, and
+// that nobody may disarm it when the database exceeds the quota.
 func guardQuota(t *testing.T) {
 	c := startSingle(t, `name: alarm, action: disarm, matchers: ['alertname="EtcdFragmented"'], clusters: [lab]`)
 	c.fillWithReports()
+
+	// restartAt restarts the member with a quota of which the database takes up the given percentage.
 	restartAt := func(percent int64) {
-		// Defragmenting commits pending writes, so that the size is final.
+		// Defragmenting commits pending writes, which makes the size final.
 		_, err := c.client().Defragment(t.Context(), c.Endpoints()[0])
 		must(t, err)
 		c.restartWithQuota(100 * c.status().DbSize / percent)
@@ -321,7 +326,7 @@ func guardQuota(t *testing.T) {
 
 func guardMaxPause(t *testing.T) {
 	c := startSingle(t, strings.Replace(defragPolicy, "settle: 0s", "max_pause: 1ms", 1))
-	c.put("kept", strings.Repeat("x", 1<<19))
+	c.put("kept", strings.Repeat("x", 512<<10)) // live data, which takes time to copy
 	c.fragment()
 
 	c.expectRefusal("max_pause", "and max_pause is 1ms", "defrag")
@@ -346,7 +351,7 @@ func guardValues(t *testing.T) {
 
 func guardSnapshot(t *testing.T) {
 	c := startFlooded(t, lab.Options{Members: 1})
-	edit(t, c.file, "    backups:", "    #")
+	edit(t, c.file, "    backups:", "    #") // without a store, the run cannot take its own snapshot
 	c.expectRefusal("snapshot", "no verified snapshot is younger than 24h0m0s", "prune_events", "--require-snapshot=24h")
 	c.expectSuccess("prune_events", "--require-snapshot=off")
 }

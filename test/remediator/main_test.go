@@ -29,7 +29,7 @@ import (
 
 var program = flag.String("program", "../../bin/etcd_remediator", "path of the binary to test")
 
-// TestMain raises the default of -parallel, because these tests mostly wait for the remediator's timers.
+// TestMain raises the default of -parallel because these tests mostly wait for the remediator's timers.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)
@@ -50,18 +50,18 @@ const (
 	// snapshotPolicy takes snapshots.
 	snapshotPolicy = "name: backup, action: snapshot, snapshot: {store: local, keep: 2}, " + noLimits
 
-	// rescuePolicy takes a snapshot when the cluster has lost its quorum.
+	// rescuePolicy takes a snapshot when the cluster has lost quorum.
 	rescuePolicy = `name: rescue, action: snapshot, matchers: ['alertname="EtcdQuorumLost"'], clusters: [lab]`
 
 	// prunePolicy deletes old events.
 	prunePolicy = `name: flood, action: prune_events, matchers: ['alertname="EtcdKeysFlood"'], ` +
 		"require_snapshot: off, prune_events: {}, " + noLimits
 
-	// recoverPolicy recovers from NOSPACE, with every timer at its default.
+	// recoverPolicy recovers from NOSPACE with every timer at its default.
 	recoverPolicy = `name: full, action: recover_space, matchers: ['alertname="EtcdAlarmNoSpace"'], ` +
 		"clusters: [lab], accept_unknown_disk: true"
 
-	// recoverAndPrunePolicy is like recoverPolicy, but may also delete events.
+	// recoverAndPrunePolicy is like recoverPolicy but may also delete events.
 	recoverAndPrunePolicy = recoverPolicy + ", require_snapshot: off, prune_events: {}"
 )
 
@@ -69,15 +69,23 @@ const (
 	eventsPrefix = "/registry/events/"
 	quota        = 16 << 20 // bytes, for tests that fill the database
 
-	// deadline limits every wait and every command. It is only reached when a test is failing.
+	// deadline limits every wait and every command. Only a failing test reaches it.
 	deadline = 4 * time.Minute
 
-	// attemptTimeout limits a request that is retried. The client sends the retry to another member.
+	// attemptTimeout limits each attempt at a retried request. The client sends the retry to another member.
 	attemptTimeout = 5 * time.Second
 )
 
-// dataDirs matches the data_dirs setting. Tests remove it, so that they do not depend on the free disk
-// space of this machine.
+// Exit statuses of etcd_remediator.
+const (
+	exitOK      = 0
+	exitFailed  = 1
+	exitUsage   = 2
+	exitRefused = 3
+)
+
+// dataDirs matches the data_dirs setting, which configure removes so that the tests do not depend on this
+// machine's free disk space.
 var dataDirs = regexp.MustCompile(`    data_dirs:\n(      .*\n)*`)
 
 func must(t testing.TB, errs ...error) {
@@ -105,8 +113,8 @@ func awaitTrue(t testing.TB, what string, condition func() bool) {
 }
 
 // expectThroughout checks that a condition stays true for at least d. Choose d to be longer than the
-// remediator's timer that could make the condition false. Use this only to show that something does
-// not happen, so that a slow machine cannot fail the test.
+// remediator's timer that could make the condition false. Use expectThroughout only to show that
+// something does not happen; a slow machine then cannot fail the test.
 func expectThroughout(t *testing.T, d time.Duration, what string, condition func() bool) {
 	t.Helper()
 	for start := time.Now(); time.Since(start) < d; time.Sleep(250 * time.Millisecond) {
@@ -144,7 +152,7 @@ func startSingle(t *testing.T, policies ...string) *cluster {
 	return start(t, lab.Options{Members: 1, TLS: lab.Plain, QuotaBytes: quota}, policies...)
 }
 
-// startFragmented starts a single-member cluster that needs a defragmentation. The replacements are pairs of
+// startFragmented starts a single-member cluster that needs defragmenting. The replacements are pairs of
 // old and new text to apply to defragPolicy.
 func startFragmented(t *testing.T, replacements ...string) *cluster {
 	t.Helper()
@@ -170,7 +178,7 @@ func (c *cluster) addSetting(field string) {
 }
 
 // startReplica starts a server that has its own state and takes part in the election. Subsequent commands
-// use its configuration.
+// use that server's configuration.
 func (c *cluster) startReplica(mode string, policies ...string) *server {
 	c.t.Helper()
 
@@ -179,7 +187,7 @@ func (c *cluster) startReplica(mode string, policies ...string) *server {
 	return serve(c.t, c.file, "--mode="+mode, allowUnauthenticated)
 }
 
-// expectContains checks that a text contains all parts.
+// expectContains checks that text contains every one of parts.
 func expectContains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -189,7 +197,7 @@ func expectContains(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// configure writes a new configuration, with its own state directory and snapshot store.
+// configure writes a new configuration with its own state directory and snapshot store.
 func (c *cluster) configure(user *lab.User, policies ...string) {
 	c.t.Helper()
 	base, err := c.WriteConfig(user)
@@ -201,7 +209,8 @@ func (c *cluster) configure(user *lab.User, policies ...string) {
 	c.file = writeConfig(c.t, clusters+"    backups: [{name: local, path: {dir}}]\n", policies...)
 }
 
-// writeConfig writes a configuration to a new directory, whose path replaces {dir} in the text.
+// writeConfig writes a configuration file to a new directory. Each {dir} in clusters and policies is replaced
+// with the directory's path.
 func writeConfig(t *testing.T, clusters string, policies ...string) (file string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -245,7 +254,7 @@ func (c *cluster) put(key, value string) {
 	must(c.t, err)
 }
 
-// status returns the status of the first member.
+// status returns the first member's status.
 func (c *cluster) status() *clientv3.StatusResponse {
 	c.t.Helper()
 	s, err := c.client().Status(c.t.Context(), c.Endpoints()[0])
@@ -253,7 +262,7 @@ func (c *cluster) status() *clientv3.StatusResponse {
 	return s
 }
 
-// leader returns the index of the leader, and waits for one if necessary.
+// leader returns the leader's index, waiting for an election if necessary.
 func (c *cluster) leader() int {
 	c.t.Helper()
 	i, err := c.Leader(c.t.Context())
@@ -268,11 +277,12 @@ func (c *cluster) follower() *lab.Member {
 }
 
 // awaitTrustedUptime waits until the members are old enough for revision samples to be trusted. The
-// remediator only knows a member's start time to within 2 seconds and its clock to within 1 second, so
-// it discards samples that may predate the start.
+// remediator knows a member's start time only to within 2 seconds and the member's clock to within
+// 1 second, so it discards samples that may predate the member's start.
 func (c *cluster) awaitTrustedUptime() {
 	c.t.Helper()
-	awaitTrue(c.t, "the members are old enough", func() bool { return time.Since(c.started) > 8*time.Second })
+	const trustedUptime = 8 * time.Second
+	awaitTrue(c.t, "the members are old enough", func() bool { return time.Since(c.started) > trustedUptime })
 }
 
 // keys returns the keys under a prefix and their values.
@@ -296,8 +306,9 @@ func (c *cluster) keys(prefix string) map[string]string {
 // fragment leaves 8 MiB of unused space in each database.
 func (c *cluster) fragment() {
 	c.t.Helper()
-	for i := range 32 {
-		c.put(fmt.Sprintf("fill/%d", i), strings.Repeat("x", 256<<10))
+	const unusedBytes, valueBytes = 8 << 20, 256 << 10
+	for i := range unusedBytes / valueBytes {
+		c.put(fmt.Sprintf("fill/%d", i), strings.Repeat("x", valueBytes))
 	}
 
 	deleted, err := c.client().Delete(c.t.Context(), "fill/", clientv3.WithPrefix())
@@ -306,7 +317,7 @@ func (c *cluster) fragment() {
 	must(c.t, err)
 
 	await(c.t, "all members have freed the space", func() error {
-		c.put("after", "1") // a member only updates its size in use on the next write
+		c.put("after", "1") // a member does not update its size in use until the next write
 		for _, url := range c.Endpoints() {
 			if s, err := c.client().Status(c.t.Context(), url); err != nil || s.DbSizeInUse > s.DbSize/4 {
 				return fmt.Errorf("%s: %+v, %w", url, s, err)
@@ -316,7 +327,7 @@ func (c *cluster) fragment() {
 	})
 }
 
-// sizes returns the database size of each member, in bytes.
+// sizes returns each member's database size in bytes.
 func (c *cluster) sizes() (all []int64) {
 	c.t.Helper()
 	for _, url := range c.Endpoints() {
@@ -338,7 +349,7 @@ func command(t testing.TB, args ...string) (status int, stdout, stderr string) {
 	return status, stdout, stderr
 }
 
-// expectCommand runs etcd_remediator and checks its exit status and a part of its output.
+// expectCommand runs etcd_remediator and checks that it exits with wantStatus and that its output contains want.
 func expectCommand(t testing.TB, wantStatus int, want string, args ...string) {
 	t.Helper()
 	status, stdout, stderr := command(t, args...)
@@ -347,7 +358,8 @@ func expectCommand(t testing.TB, wantStatus int, want string, args ...string) {
 	}
 }
 
-// run runs a plan or run command with the cluster's configuration, and returns the run that it prints.
+// run executes the plan or run command with the cluster's configuration. It returns the exit status and the
+// run record that the command prints.
 func (c *cluster) run(args ...string) (status int, run remediate.Run) {
 	c.t.Helper()
 	status, stdout, stderr := command(c.t, append(args, "--config.file="+c.file, "--output=json")...)
@@ -370,7 +382,7 @@ func (c *cluster) plan(args ...string) error {
 func (c *cluster) expectSuccess(args ...string) remediate.Run {
 	c.t.Helper()
 	status, run := c.run(append([]string{"run", "--yes"}, args...)...)
-	if status != 0 || run.Outcome != remediate.Succeeded {
+	if status != exitOK || run.Outcome != remediate.Succeeded {
 		c.t.Fatalf("run %s: exit %d, %s: %s", args, status, run.Outcome, run.Reason)
 	}
 	return run
@@ -380,7 +392,7 @@ func (c *cluster) expectSuccess(args ...string) remediate.Run {
 func (c *cluster) expectFailure(args ...string) remediate.Run {
 	c.t.Helper()
 	status, run := c.run(append([]string{"run", "--yes"}, args...)...)
-	if status != 1 || run.Outcome != remediate.Failed {
+	if status != exitFailed || run.Outcome != remediate.Failed {
 		c.t.Fatalf("run %s: exit %d, %s: %s", args, status, run.Outcome, run.Reason)
 	}
 	return run
@@ -392,8 +404,8 @@ const (
 	missingRefusal  = "missing refusal: "
 )
 
-// expectRefusal runs an action manually. It checks that the given guard refuses it with the given reason,
-// and that nothing changes.
+// expectRefusal runs an action manually and checks that the given guard refuses the run with the given
+// reason and that nothing changes.
 func (c *cluster) expectRefusal(guard, reason string, args ...string) {
 	c.t.Helper()
 	defer c.expectNoChange()()
@@ -412,8 +424,8 @@ func (c *cluster) expectRefusal(guard, reason string, args ...string) {
 	}
 
 	checkRefusal(c.t, run, guard, reason)
-	if status != 3 {
-		c.t.Errorf("run %s: exit %d, want 3", args, status)
+	if status != exitRefused {
+		c.t.Errorf("run %s: exit %d, want %d", args, status, exitRefused)
 	}
 }
 
@@ -445,7 +457,7 @@ func checkRefusal(t *testing.T, run remediate.Run, guard, reason string) {
 }
 
 // expectNoChange returns a function that fails the test if the cluster has changed since this call.
-// It relies on etcd's data and logs, not on what the remediator reports.
+// The check relies on etcd's data and logs, not on what the remediator reports.
 func (c *cluster) expectNoChange() (check func()) {
 	c.t.Helper()
 	measure := func() map[string]int {

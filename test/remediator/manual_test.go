@@ -33,7 +33,7 @@ func commandWithoutConfig(t *testing.T, env []string, args ...string) *exec.Cmd 
 	return cmd
 }
 
-// expectExit runs a command, checks its exit status and returns its combined output.
+// expectExit runs a command, checks its exit status, and returns its combined output.
 func expectExit(t *testing.T, want int, cmd *exec.Cmd) string {
 	t.Helper()
 	output, err := cmd.CombinedOutput()
@@ -44,7 +44,7 @@ func expectExit(t *testing.T, want int, cmd *exec.Cmd) string {
 }
 
 // TestRecoveryWithoutFile checks that etcdctl's environment variables are enough for a recovery, that
-// --yes accepts no risks, and that events are only deleted with --prune-events.
+// --yes accepts no risks, and that events are deleted only with --prune-events.
 func TestRecoveryWithoutFile(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 1, QuotaBytes: quota})
@@ -62,19 +62,19 @@ func TestRecoveryWithoutFile(t *testing.T) {
 	}
 
 	check := c.expectNoChange()
-	expectContains(t, expectExit(t, 2, run()), "use --yes")
-	expectContains(t, expectExit(t, 3, run("--yes")), c.Endpoints()[0],
+	expectContains(t, expectExit(t, exitUsage, run()), "use --yes")
+	expectContains(t, expectExit(t, exitRefused, run("--yes")), c.Endpoints()[0],
 		"ETCDCTL_", "at a terminal", "--accept-unknown-disk")
-	expectContains(t, expectExit(t, 3, run("--yes", "--etcd.server-name=other")), "cannot connect", "--etcd.ca-file")
-	expectContains(t, expectExit(t, 3, run("--yes", "--etcd.endpoints=https://127.0.0.1:1")),
+	expectContains(t, expectExit(t, exitRefused, run("--yes", "--etcd.server-name=other")), "cannot connect", "--etcd.ca-file")
+	expectContains(t, expectExit(t, exitRefused, run("--yes", "--etcd.endpoints=https://127.0.0.1:1")),
 		"no endpoint is responding", "another control plane node")
 	check()
 
-	expectContains(t, expectExit(t, 1, run("--yes", "--accept-unknown-disk")),
+	expectContains(t, expectExit(t, exitFailed, run("--yes", "--accept-unknown-disk")),
 		"etcd_remediator run recover_space --prune-events")
 	c.expectCount(eventsPrefix, written)
 
-	expectExit(t, 0, run("--yes", "--accept-unknown-disk", "--prune-events"))
+	expectExit(t, exitOK, run("--yes", "--accept-unknown-disk", "--prune-events"))
 	c.awaitRecovery()
 	c.expectPrunedToTarget()
 }
@@ -88,14 +88,14 @@ func TestMaintenanceWithoutFile(t *testing.T) {
 	env := []string{"ETCDCTL_ENDPOINTS=http://127.0.0.1:1"}
 	endpoint := "--etcd.endpoints=" + c.Endpoints()[0]
 
-	expectExit(t, 0,
+	expectExit(t, exitOK,
 		commandWithoutConfig(t, env, "run", "defrag", endpoint, "--yes", "--accept-unknown-disk", "--min-reclaimable=1MiB"))
 	if count := c.countLogged(logDefragStarted, c.Members()...); count != 3 {
 		t.Errorf("%d defragmentations, want 3", count)
 	}
 	c.expectCount(electionPrefix, 0)
 
-	expectExit(t, 0, commandWithoutConfig(t, env, "run", "snapshot", endpoint, "--yes", "--backup.path="+filepath.Dir(c.file)))
+	expectExit(t, exitOK, commandWithoutConfig(t, env, "run", "snapshot", endpoint, "--yes", "--backup.path="+filepath.Dir(c.file)))
 	if files := c.snapshots(); len(files) != 1 {
 		t.Errorf("snapshots: %q, want one", files)
 	}

@@ -18,31 +18,31 @@ import (
 	"github.com/etcdops/etcdops/remediate/guard"
 )
 
-// TestMutants builds the remediator without each guard in turn, and checks that the guard's subtest in
-// TestGuards then fails. A build overlay removes the guard, so the released binary needs no such switch.
+// TestMutants builds the remediator without each guard in turn and checks that the guard's subtest in
+// TestGuards then fails. A build overlay removes the guard, so the released binary needs no switch for it.
 func TestMutants(t *testing.T) {
-	table, err := filepath.Abs("../../remediate/guard/guard.go")
+	guardFile, err := filepath.Abs("../../remediate/guard/guard.go")
 	must(t, err)
-	source, err := os.ReadFile(table)
+	source, err := os.ReadFile(guardFile)
 	must(t, err)
 
-	if output, err := runTests(t, buildWith(t, table, source), "^TestGuards$"); err != nil {
+	if output, err := runTests(t, buildWith(t, guardFile, source), "^TestGuards$"); err != nil {
 		t.Fatalf("the tests fail with all guards: %v\n%s", err, output)
 	}
 
 	names := guard.Names()
-	catches := make([]string, len(names))
+	failures := make([]string, len(names)) // how each guard's subtest fails without the guard
 	t.Run("without", func(t *testing.T) {
 		for i, name := range names {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				catches[i] = "NOT CAUGHT"
+				failures[i] = "NOT CAUGHT"
 
 				row := regexp.MustCompile(`(?m)^\t+\{Name: "` + name + `",.*\},$`)
 				if len(row.FindAll(source, -1)) != 1 {
-					t.Fatalf("%s does not have exactly one line for guard %s", table, name)
+					t.Fatalf("%s does not have exactly one line for guard %s", guardFile, name)
 				}
-				catches[i] = mutantFailure(t, buildWith(t, table, row.ReplaceAll(source, nil)), name)
+				failures[i] = mutantFailure(t, buildWith(t, guardFile, row.ReplaceAll(source, nil)), name)
 			})
 		}
 	})
@@ -50,7 +50,7 @@ func TestMutants(t *testing.T) {
 	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "GUARD\tTEST\tWITHOUT THE GUARD")
 	for i, name := range names {
-		fmt.Fprintf(out, "%s\tTestGuards/%[1]s\t%s\n", name, cmp.Or(catches[i], "not run"))
+		fmt.Fprintf(out, "%s\tTestGuards/%[1]s\t%s\n", name, cmp.Or(failures[i], "not run"))
 	}
 	must(t, out.Flush())
 }
@@ -73,7 +73,7 @@ func mutantFailure(t *testing.T, mutant, name string) string {
 	return ""
 }
 
-// buildWith builds the remediator with the source of one file replaced, and returns the path of the binary.
+// buildWith builds the remediator with one file's contents replaced by source and returns the binary's path.
 func buildWith(t *testing.T, file string, source []byte) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -84,7 +84,7 @@ func buildWith(t *testing.T, file string, source []byte) string {
 	text, err := json.Marshal(map[string]any{"Replace": map[string]string{file: replacement}})
 	must(t, err, os.WriteFile(overlay, text, 0o600), os.WriteFile(replacement, source, 0o600))
 
-	// These are the settings of make build, so that its cache is used.
+	// Use the same settings as make build in order to reuse its build cache.
 	build := exec.CommandContext(t.Context(), "go", "-C", "../..", "build",
 		"-trimpath", "-tags=disable_grpc_modules", "-ldflags=-s -w",
 		"-overlay="+overlay, "-o", binary, "./cmd/etcd_remediator")
@@ -93,7 +93,7 @@ func buildWith(t *testing.T, file string, source []byte) string {
 	return binary
 }
 
-// runTests runs the matching tests of this package against another binary.
+// runTests runs this package's tests that match pattern against the given remediator binary.
 func runTests(t *testing.T, binary, pattern string) (string, error) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-program="+binary, "-test.run="+pattern, "-test.timeout=10m")

@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestOnControlPlaneNode runs serve the way the DaemonSet does. It only knows the manifest of its own
-// member, which is initially down, and the kubelet has created the state directory.
+// TestOnControlPlaneNode runs serve the way the DaemonSet does. The server knows only the local
+// member's manifest, that member is initially down, and the kubelet has already created the state directory.
 func TestOnControlPlaneNode(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{})
@@ -25,9 +25,9 @@ func TestOnControlPlaneNode(t *testing.T) {
 	manifest := filepath.Join(t.TempDir(), "etcd.yaml")
 	pod := fmt.Sprintf("spec: {containers: [{command: [etcd, %q, %q, %q]}]}",
 		"--advertise-client-urls="+own.ClientURL(), "--trusted-ca-file="+c.CAFile(), "--data-dir="+own.DataDir())
-	pair := filepath.Join(filepath.Dir(c.CAFile()), "healthcheck-client")
-	must(t, os.WriteFile(manifest, []byte(pod), 0o600), os.Link(c.ClientCert(), pair+".crt"),
-		os.Link(c.ClientKey(), pair+".key"))
+	keyPair := filepath.Join(filepath.Dir(c.CAFile()), "healthcheck-client")
+	must(t, os.WriteFile(manifest, []byte(pod), 0o600), os.Link(c.ClientCert(), keyPair+".crt"),
+		os.Link(c.ClientKey(), keyPair+".key"))
 
 	clusters := fmt.Sprintf(
 		"clusters: [{name: lab, kubeadm_manifest: %q, discover: true, exporter_per_member: true}]\n", manifest)
@@ -39,6 +39,8 @@ func TestOnControlPlaneNode(t *testing.T) {
 
 	host, err := os.Hostname()
 	must(t, err)
+
+	// expectLine runs a command, which must print a single line that contains want and names this host.
 	expectLine := func(name string, wantStatus int, want string) {
 		t.Helper()
 		status, stdout, stderr := command(t, name, "--config.file="+c.file)
@@ -48,7 +50,7 @@ func TestOnControlPlaneNode(t *testing.T) {
 			t.Errorf("%s: exit %d: %s", name, status, output)
 		}
 	}
-	expectLine("pause", 1, "cannot reach etcd_remediator serve")
+	expectLine("pause", exitFailed, "cannot reach etcd_remediator serve")
 
 	c.fragment()
 	must(t, own.Kill())
@@ -61,14 +63,14 @@ func TestOnControlPlaneNode(t *testing.T) {
 
 	// Pausing needs neither etcd nor the manifest, which is moved away during a restore.
 	must(t, os.Rename(manifest, manifest+".moved"))
-	expectLine("pause", 0, "paused")
+	expectLine("pause", exitOK, "paused")
 	must(t, os.Rename(manifest+".moved", manifest), own.Restart(t.Context()), c.WaitReady(t.Context()))
 
 	if _, run := c.run("plan", "defrag", "--wait=0s"); !strings.HasPrefix(run.Reason, "paused: ") {
 		t.Errorf("during the pause: %s: %s", run.Outcome, run.Reason)
 	}
 
-	expectLine("resume", 0, "resumed")
+	expectLine("resume", exitOK, "resumed")
 	s.fire("EtcdFragmented")
 	s.awaitOutcome(remediate.Succeeded)
 	if n := c.countLogged(logDefragStarted, c.Members()...); n != 3 {
@@ -81,6 +83,7 @@ func TestOnControlPlaneNode(t *testing.T) {
 		return r.Policy == "rescue" && r.Outcome == remediate.Succeeded
 	})
 
+	// Only the owner may access the files in the state directory.
 	var names []string
 	must(t, filepath.Walk(state, func(name string, info fs.FileInfo, err error) error {
 		if err == nil && name != state && info.Mode().Perm()&0o077 != 0 {

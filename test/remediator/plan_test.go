@@ -21,8 +21,8 @@ func (c *cluster) approve(run remediate.Run) (output string) {
 	return stdout + stderr
 }
 
-// TestPlanListsDeletes checks that a plan contains only measured sizes and states that events may be
-// deleted, and that the approved run stays within it.
+// TestPlanListsDeletes checks that a plan mentions only measured sizes, that it says events may be
+// deleted, and that the approved run stays within the plan.
 func TestPlanListsDeletes(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, recoverAndPrunePolicy)
@@ -41,7 +41,7 @@ func TestPlanListsDeletes(t *testing.T) {
 	}
 
 	status := c.status()
-	measured := []string{display.Size(status.DbSize), display.Size(status.DbSizeInUse), "16 MiB"}
+	measured := []string{display.Size(status.DbSize), display.Size(status.DbSizeInUse), "16 MiB"} // the last is the quota
 	for _, size := range regexp.MustCompile(`[\d.]+ [KMG]iB`).FindAllString(printed, -1) {
 		if !slices.Contains(measured, size) {
 			t.Errorf("the plan mentions %s, but etcd reports %q:\n%s", size, measured, printed)
@@ -76,7 +76,7 @@ func TestApprovalLimitsRun(t *testing.T) {
 			return len(run.Steps) > 0 && run.Steps[0].Keys == 50
 		})
 		c.approve(planned)
-		c.expectCount(eventsPrefix, 30)
+		c.expectCount(eventsPrefix, 50-20) // the approved plan covers only 20 events
 	})
 
 	t.Run("wider policy", func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestApprovalLimitsRun(t *testing.T) {
 }
 
 // TestWrittenLimits checks that a limit in the policy also applies under NOSPACE. The refusal names the
-// limit, and a manual run can override it with a flag while the server is running.
+// limit, and a manual run can override the limit with a flag while the server is running.
 func TestWrittenLimits(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -130,11 +130,11 @@ func TestWrittenLimits(t *testing.T) {
 	}
 }
 
-// TestWaitingRun checks a run that is waiting because of compact.keep. It must report why, keep the history,
-// block neither another cluster nor an operator, and finish when it is no longer needed.
+// TestWaitingRun checks a run that is waiting because of compact.keep. The run must report why it is
+// waiting, keep the history, block neither another cluster nor an operator, and end once it is no longer needed.
 func TestWaitingRun(t *testing.T) {
 	t.Parallel()
-	for name, end := range map[string]func(*cluster){
+	for name, resolve := range map[string]func(*cluster){
 		"quota raised":    (*cluster).raiseQuota,
 		"keep overridden": func(c *cluster) { c.expectSuccess("recover_space", "--cluster=lab", "--keep=0s") },
 	} {
@@ -159,7 +159,7 @@ func TestWaitingRun(t *testing.T) {
 				return c.countLogged(logCompactionFinished, c.Member(0)) == 0
 			})
 
-			end(c)
+			resolve(c)
 			c.awaitRecovery()
 			awaitTrue(t, "every run has ended", func() bool {
 				return !slices.ContainsFunc(s.runs(), func(r remediate.Run) bool { return !r.Ended() })

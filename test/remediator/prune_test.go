@@ -19,7 +19,7 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// writeOldEvents writes n events whose timestamps are two hours old, and returns their keys.
+// writeOldEvents writes n events whose timestamps are two hours old and returns their keys.
 func (c *cluster) writeOldEvents(n int, reason string) (keys []string) {
 	c.t.Helper()
 	for i := range n {
@@ -39,8 +39,8 @@ func (c *cluster) writeOldEvents(n int, reason string) (keys []string) {
 	return keys
 }
 
-// TestPrune checks that only old events are deleted, and that events rewritten during the run are kept.
-// After a SIGKILL, a new process deletes the rest.
+// TestPrune checks that only old events are deleted and that events rewritten during the run are kept.
+// After a SIGKILL, a new process deletes the remaining old events.
 func TestPrune(t *testing.T) {
 	t.Parallel()
 	const paced = "{prefix: /registry/events/, keys_per_second: 100, min_keys: 100}"
@@ -48,7 +48,9 @@ func TestPrune(t *testing.T) {
 	keys := c.writeOldEvents(1500, "BackOff")
 	value := c.keys(keys[0])[keys[0]]
 
-	kept := map[string]string{eventsPrefix + "team-3/other": value} // the key does not match the name in the value
+	// These keys hold an old event but must survive. The first key does not match the name in its value, and
+	// the others are outside the prefix.
+	kept := map[string]string{eventsPrefix + "team-3/other": value}
 	for _, key := range []string{"/registry/events", "/registry/eventsx/a/b", "/registry/pods/a/b"} {
 		kept[key] = value
 	}
@@ -56,7 +58,7 @@ func TestPrune(t *testing.T) {
 		c.put(key, value)
 	}
 
-	// Rewrite the events in one transaction, so that the run cannot finish first if writes are slow.
+	// Rewrite the events in one transaction so that the run cannot finish first if writes are slow.
 	rewrite := func(indexes []int) {
 		var puts []clientv3.Op
 		for _, i := range indexes {
@@ -66,8 +68,8 @@ func TestPrune(t *testing.T) {
 		_, err := c.client().Txn(t.Context()).Then(puts...).Commit()
 		must(t, err)
 	}
-	awaitDeletes := func(below int64) {
-		awaitTrue(t, "events are being deleted", func() bool { return c.count(eventsPrefix) < below })
+	awaitFewerEventsThan := func(n int64) {
+		awaitTrue(t, "events are being deleted", func() bool { return c.count(eventsPrefix) < n })
 	}
 	shuffled := rand.Perm(len(keys))
 
@@ -75,9 +77,9 @@ func TestPrune(t *testing.T) {
 	s := c.startEnforcing()
 	await(t, "a dry run finds events", func() error { return c.plan("prune_events") })
 	s.fire("EtcdKeysFlood")
-	awaitDeletes(1400)
+	awaitFewerEventsThan(1400)
 	rewrite(shuffled[:100])
-	awaitDeletes(c.count(eventsPrefix))
+	awaitFewerEventsThan(c.count(eventsPrefix))
 	must(t, s.Kill())
 
 	s = c.startEnforcing()
@@ -91,9 +93,9 @@ func TestPrune(t *testing.T) {
 	}
 }
 
-// TestRestored restores a cluster while no remediator is running, and then advances its revision and
-// raft index beyond their previous values. New keys now have revisions that were recorded long ago, and
-// must not count as old. A snapshot that contains the lost data must not be rotated out.
+// TestRestored restores a cluster while no remediator is running and then advances its revision and
+// raft index beyond their previous values. New keys now have revisions that were recorded long ago, but
+// the keys must not count as old. A snapshot that contains the lost data must not be rotated out.
 func TestRestored(t *testing.T) {
 	t.Parallel()
 	const opaque = "{prefix: /registry/events/, older_than: 20s, accept_opaque_values: true}"
@@ -103,7 +105,7 @@ func TestRestored(t *testing.T) {
 		snapshotPolicy)
 	c.awaitTrustedUptime()
 
-	// The age of an encrypted event can only be inferred from its revision.
+	// The age of an encrypted event can be inferred only from its revision.
 	write := func(n int) {
 		for i := range n {
 			c.put(fmt.Sprintf("%sdefault/%d", eventsPrefix, i%20), "k8s:enc:aescbc:v1:key1:secret")
@@ -149,7 +151,7 @@ func TestRestored(t *testing.T) {
 	}
 }
 
-// TestStaleAlerts checks that alerts that etcd does not confirm change nothing, and that either threshold
+// TestStaleAlerts checks that an alert changes nothing unless etcd's state confirms it, and that either threshold
 // is enough to confirm an event flood.
 func TestStaleAlerts(t *testing.T) {
 	t.Parallel()
@@ -194,7 +196,8 @@ func TestPruneTakesSnapshot(t *testing.T) {
 	c.expectCount(eventsPrefix, 20)
 }
 
-// TestPruneIsConditional checks that an event survives if it is rewritten between its read and its delete.
+// TestPruneIsConditional checks that an event survives if it is rewritten after the run has read it
+// but before the run deletes it.
 func TestPruneIsConditional(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, strings.Replace(prunePolicy, "{}", "{min_keys: 1}", 1))

@@ -26,8 +26,8 @@ import (
 
 // TestRecoverSpace checks, for every etcd version and with authentication, that a cluster filled with
 // events accepts writes again even if the remediator is killed after the deletes. The next process needs
-// no new notification and deletes nothing more. It must not trust the size in use, which etcd may not
-// update right after a compaction.
+// no new notification and deletes nothing more. That process must not trust the size in use, which etcd may
+// not update right after a compaction.
 func TestRecoverSpace(t *testing.T) {
 	t.Parallel()
 	for _, version := range etcdbin.Versions() {
@@ -39,7 +39,9 @@ func TestRecoverSpace(t *testing.T) {
 			c.configure(&root, recoverAndPrunePolicy+`, accept_known_issues: ["17780"]`)
 
 			c.writeOldEvents(500, strings.Repeat("BackOff", 3000))
-			for i := 0; c.status().DbSize < 15<<20; i++ { // so that defragmentation alone is not enough
+
+			// Add pods until live data nearly fills the quota so that defragmentation alone is not enough.
+			for i := 0; c.status().DbSize < quota-(1<<20); i++ {
 				c.put(fmt.Sprint("/registry/pods/default/", i), strings.Repeat("x", 256<<10))
 				_, err := c.client().Defragment(t.Context(), c.Endpoints()[0])
 				must(t, err)
@@ -67,7 +69,7 @@ func TestRecoverSpace(t *testing.T) {
 	}
 }
 
-// stepKinds lists the kinds of a run's steps, without leadership transfers and consecutive duplicates.
+// stepKinds lists the kinds of a run's steps, omitting leadership transfers and consecutive duplicates.
 func stepKinds(run remediate.Run) string {
 	var all []string
 	for _, step := range run.Steps {
@@ -86,7 +88,8 @@ func expectSteps(t *testing.T, run remediate.Run, want string) {
 }
 
 // TestShippedPolicy uses the packaged configuration to recover three members with mutual TLS from a flood
-// of new events. The server starts after the alarm, and must delete only as many of the oldest events as necessary.
+// of new events. The server starts after the alarm is raised. It must delete the oldest events first, and only
+// as many as necessary.
 func TestShippedPolicy(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{QuotaBytes: quota})
@@ -105,6 +108,8 @@ func TestShippedPolicy(t *testing.T) {
 	c.awaitRecovery()
 	c.expectPrunedToTarget()
 
+	// Events are numbered from oldest to newest. The deletion order is approximate, so check only the oldest
+	// three-quarters of the events that should be gone.
 	deleted := written - c.count(eventsPrefix)
 	for key := range c.keys(eventsPrefix) {
 		if number, _ := strconv.ParseInt(path.Base(key), 10, 64); number < deleted*3/4 {
@@ -113,8 +118,8 @@ func TestShippedPolicy(t *testing.T) {
 	}
 }
 
-// TestRefill fills the database with recent history three times, but sends only one notification. No events
-// may be deleted, and the cooldown, the budget and the time windows must not apply.
+// TestRefill fills the database with recent history three times but sends only one notification. No events
+// may be deleted, and the cooldown, the budget, and the time windows must not apply.
 func TestRefill(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, recoverAndPrunePolicy+", cooldown: 6h, max_runs_per_day: 1")
@@ -134,9 +139,9 @@ func TestRefill(t *testing.T) {
 	c.expectCount(eventsPrefix, 200)
 }
 
-// TestPhysicalCompaction checks, for every etcd version, that a member is only defragmented after it has
-// finished compacting. The member that receives the request second is so slow that the request times out,
-// which must not cause events to be deleted.
+// TestPhysicalCompaction checks, for every etcd version, that a member is defragmented only after it has
+// finished compacting. The second member to receive the compaction request is so slow that the request times
+// out. That timeout must not cause events to be deleted.
 func TestPhysicalCompaction(t *testing.T) {
 	t.Parallel()
 	for _, version := range etcdbin.Versions() {
@@ -171,7 +176,7 @@ func TestPhysicalCompaction(t *testing.T) {
 	}
 }
 
-// TestSlowWatcher checks that the compaction waits for a lagging watcher, so that it misses no changes.
+// TestSlowWatcher checks that the compaction waits for a lagging watcher so that the watcher misses no changes.
 func TestSlowWatcher(t *testing.T) {
 	t.Parallel()
 	const writes = 3000 // more than etcd buffers
@@ -208,8 +213,8 @@ func TestSlowWatcher(t *testing.T) {
 	c.awaitRecovery()
 }
 
-// TestMemberDown checks that a member that is down is skipped and named. When it returns and raises the
-// alarm again, only that member is defragmented, and no events are deleted.
+// TestMemberDown checks that a member that is down is skipped and named in the run's reason. When the member
+// returns and raises the alarm again, only that member is defragmented, and no events are deleted.
 func TestMemberDown(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, recoverAndPrunePolicy)
@@ -241,7 +246,7 @@ func TestMemberDown(t *testing.T) {
 	}
 }
 
-// TestMemberCutOff checks that a recovery does not defragment a member before it has caught up.
+// TestMemberCutOff checks that a recovery does not defragment a member until that member has caught up.
 func TestMemberCutOff(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota, Relay: true}, recoverPolicy)
@@ -277,7 +282,7 @@ func TestNoQuorum(t *testing.T) {
 	}
 }
 
-// TestOutageOnlyWarns checks that clock skew, mixed versions and max_pause do not stop a recovery.
+// TestOutageOnlyWarns checks that clock skew, mixed versions, and max_pause do not stop a recovery.
 func TestOutageOnlyWarns(t *testing.T) {
 	t.Parallel()
 	members := map[int]lab.MemberOptions{0: {ClockSkew: time.Minute}, 1: {Version: "3.5.35"}}
@@ -292,8 +297,8 @@ func TestOutageOnlyWarns(t *testing.T) {
 	c.awaitRecovery()
 }
 
-// TestCannotHelp fills the database with custom resources. The run must name them and delete nothing,
-// and the server must finish the recovery on its own once the operator has made room.
+// TestCannotHelp fills the database with custom resources. The run must name the resource and delete
+// nothing, and the server must finish the recovery on its own once the operator has made room.
 func TestCannotHelp(t *testing.T) {
 	t.Parallel()
 	deleteReports := func(c *cluster) { // no write follows, so the delete remains the newest revision
@@ -337,9 +342,9 @@ func TestCannotHelp(t *testing.T) {
 	}
 }
 
-// TestEventsBetweenPods checks that events are deleted only if that clears the alarm, regardless of their
-// share of the bytes. Two small pods take two database pages with or without their events, whereas a large
-// pod takes a second page only because of its event.
+// TestEventsBetweenPods checks that events are deleted only if deleting them clears the alarm, regardless of
+// their share of the bytes. Two small pods take two database pages with or without their events, whereas
+// a large pod takes a second page only because of its event.
 func TestEventsBetweenPods(t *testing.T) {
 	t.Parallel()
 
@@ -381,7 +386,8 @@ func TestOtherEventsPrefix(t *testing.T) {
 	c.expectCount("/kubernetes.io/namespaces/", 5000)
 }
 
-// TestEventsOfAnotherAPIServer checks that events under a second prefix are kept until an operator specifies it.
+// TestEventsOfAnotherAPIServer checks that events under a second prefix are kept until an operator specifies
+// that prefix.
 func TestEventsOfAnotherAPIServer(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, recoverAndPrunePolicy)
@@ -394,14 +400,14 @@ func TestEventsOfAnotherAPIServer(t *testing.T) {
 		"--events-prefix=/tenants/b/registry/events/")
 	c.expectCount("/", keys)
 
-	expectContains(t, expectExit(t, 2, commandWithoutConfig(t, nil, "run", "recover_space", "--events-prefix=/tenants/")),
+	expectContains(t, expectExit(t, exitUsage, commandWithoutConfig(t, nil, "run", "recover_space", "--events-prefix=/tenants/")),
 		"must end with /events/")
 	c.expectSuccess("recover_space", "--events-prefix=/tenants/b/registry/events/")
 	c.awaitRecovery()
 	c.expectCount(eventsPrefix, 20)
 }
 
-// TestRecoveryAfterRestore restores the snapshot that a recovery took before deleting events, and raises the
+// TestRecoveryAfterRestore restores the snapshot that a recovery took before deleting events, and then raises the
 // alarm again. The next run must compact the same revisions and delete the same events again.
 func TestRecoveryAfterRestore(t *testing.T) {
 	t.Parallel()

@@ -22,7 +22,7 @@ import (
 const quorumLost = "EtcdQuorumLost"
 
 // useShipped switches to the configuration that is packaged with the systemd unit. It changes only the
-// cluster's name, endpoints and credentials, and the state directory.
+// state directory and the cluster's name, endpoints, and credentials.
 func (c *cluster) useShipped(endpoints ...string) {
 	c.t.Helper()
 	text, err := os.ReadFile("../../deploy/systemd/etcd_remediator.yml")
@@ -86,7 +86,7 @@ func (c *cluster) replicate(members ...*lab.Member) (revision int64) {
 	return revision
 }
 
-// checkRescue checks that there is exactly one file, and that it is a valid rescue snapshot at a revision.
+// checkRescue checks that files consists of exactly one valid rescue snapshot at the given revision.
 func checkRescue(t *testing.T, files []string, revision int64) {
 	t.Helper()
 	if len(files) != 1 || !strings.Contains(filepath.Base(files[0]), "rescue") || filepath.Ext(files[0]) != ".db" {
@@ -112,7 +112,7 @@ func (s *server) expectRescue() remediate.Run {
 	return run
 }
 
-// endpointFlags returns the flags that replace the configuration file.
+// endpointFlags returns the flags for connecting to the cluster without a configuration file.
 func (c *cluster) endpointFlags() []string {
 	return []string{
 		"--etcd.endpoints=" + strings.Join(c.Endpoints(), ","),
@@ -123,7 +123,7 @@ func (c *cluster) endpointFlags() []string {
 }
 
 // TestRescue takes a snapshot while one member is dead and another hangs for the rest of the test. The
-// remediator starts after the failure and only knows the survivor's endpoint.
+// remediator starts after the failure and knows only the survivor's endpoint.
 func TestRescue(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"3.4.23", "3.5.35", "3.6.16", "3.7.3"} {
@@ -140,7 +140,7 @@ func TestRescue(t *testing.T) {
 
 			// Without a configuration file or --backup.path, the snapshot is saved in the working directory.
 			cmd := commandWithoutConfig(t, nil, append([]string{"run", "snapshot", "--yes"}, c.endpointFlags()...)...)
-			output := expectExit(t, 0, cmd)
+			output := expectExit(t, exitOK, cmd)
 
 			files, err := filepath.Glob(filepath.Join(cmd.Dir, "*"))
 			must(t, err)
@@ -159,7 +159,7 @@ func TestRescueOfNewestData(t *testing.T) {
 		t.Run(newest, func(t *testing.T) {
 			t.Parallel()
 			stray := startSingle(t)
-			for range 20 {
+			for range 20 { // gives the other cluster the higher revision
 				stray.put("stray", "value")
 			}
 
@@ -197,8 +197,9 @@ func TestRescueOfNewestData(t *testing.T) {
 	}
 }
 
-// TestRescueWithStore checks that a policy with a store confirms the alert and keeps checking while it is
-// firing. The cooldown, the time windows and NOSPACE do not prevent a rescue, and rotation does not delete it.
+// TestRescueWithStore checks that a policy with a store takes a snapshot only if quorum really is lost, and that
+// it keeps checking while the alert is firing. The cooldown, the time windows, and NOSPACE do not prevent a
+// rescue, and rotation does not delete the rescue snapshot.
 func TestRescueWithStore(t *testing.T) {
 	t.Parallel()
 	const policy = rescuePolicy + ", max_runs_per_day: 2, snapshot: {store: local, keep: 1}"
@@ -233,7 +234,7 @@ func TestRescueWithStore(t *testing.T) {
 	}
 }
 
-// TestRescueWaits checks that a dry run and a paused server write no file and report that. While no member
+// TestRescueWaits checks that a dry run and a paused server write no file and say so. While no member
 // is responding, the remediator keeps trying.
 func TestRescueWaits(t *testing.T) {
 	t.Parallel()
@@ -270,8 +271,8 @@ func TestRescueWaits(t *testing.T) {
 }
 
 // TestRescueWithAuthentication checks that a rescue works with a token from before the outage or with a
-// certificate's common name, since a password login needs a quorum. Which request etcd refuses first, and
-// with which error, depends on its version and TLS mode.
+// certificate's common name. A new password login needs a quorum. Which request etcd refuses first, and
+// with which error, depends on the etcd version and the TLS mode.
 func TestRescueWithAuthentication(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string]lab.Options{
@@ -319,7 +320,7 @@ func TestRescueWithAuthentication(t *testing.T) {
 			if options.TLS == lab.MTLS {
 				cert, key, err := c.IssueClient(pki.Spec{CommonName: root.Name})
 				must(t, err)
-				expectExit(t, 0, commandWithoutConfig(t, []string{"ETCDCTL_CERT=" + cert, "ETCDCTL_KEY=" + key}, args...))
+				expectExit(t, exitOK, commandWithoutConfig(t, []string{"ETCDCTL_CERT=" + cert, "ETCDCTL_KEY=" + key}, args...))
 
 				files, err := filepath.Glob(filepath.Join(dir, "*"))
 				must(t, err)

@@ -16,9 +16,9 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestInterrupted stalls the defragmentation of one member. Meanwhile, no other member or cluster may be
-// defragmented. After a SIGTERM the server waits for the member, but not after a second SIGTERM or a
-// SIGKILL. The next process must not defragment the member again.
+// TestInterrupted stalls one member's defragmentation. Meanwhile, no other member or cluster may be
+// defragmented. After one SIGTERM, the server waits for the member; after a second SIGTERM or a SIGKILL, it
+// does not. The next process must not defragment the member again.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})
@@ -68,7 +68,7 @@ func TestInterrupted(t *testing.T) {
 		}
 
 		if finished < 2 {
-			s.post("/-/resume", "{}")
+			s.post("/-/resume", "{}") // makes the server retry without its usual delay
 			return fmt.Errorf("%+v", s.runs())
 		}
 		return nil
@@ -82,7 +82,7 @@ func TestInterrupted(t *testing.T) {
 }
 
 // terminateDuringStep sends the server one or two SIGTERMs while the proxy is stalling a defragmentation.
-// It checks that only the second signal abandons the step, and returns the server that replaces it.
+// It checks that only the second signal abandons the step. It then starts and returns a new server.
 func (c *cluster) terminateDuringStep(s *server, p *stallingProxy, signals int) *server {
 	t := c.t
 	t.Helper()
@@ -95,28 +95,31 @@ func (c *cluster) terminateDuringStep(s *server, p *stallingProxy, signals int) 
 	s.awaitLog("shutting down after the current step")
 	expectThroughout(t, time.Second, "the server waits for the member", func() bool { return !s.Ended() })
 
-	if signals == 1 {
+	graceful := signals == 1
+	wantStatus := exitOK
+	if graceful {
 		p.release <- struct{}{}
 	} else {
+		wantStatus = exitFailed
 		must(t, s.Signal(syscall.SIGTERM))
 	}
 	awaitTrue(t, "the server has exited", s.Ended)
-	if status := s.ProcessState.ExitCode(); status != signals-1 {
+	if status := s.ProcessState.ExitCode(); status != wantStatus {
 		t.Errorf("exit status %d after %d signals", status, signals)
 	}
 
 	s = c.startEnforcing()
 	runs := s.runs()
 	i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Interrupted })
-	if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != (signals == 1) {
+	if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != graceful {
 		t.Errorf("after %d signals: %+v", signals, runs[i])
 	}
-	s.retryUntil(remediate.Succeeded, remediate.NothingToDo) // the member may have been the last one
+	s.retryUntil(remediate.Succeeded, remediate.NothingToDo) // the stalled member may have been the last in the plan
 	return s
 }
 
-// TestReplicas suspends the acting replica during a step until its leases have expired. The other replica
-// must take over, and the first must not continue while the other holds the lock.
+// TestReplicas suspends the acting replica during a step until its leases have expired. The standby
+// must take over, and the suspended replica must not continue its run while the standby holds the lock.
 func TestReplicas(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})
@@ -148,7 +151,7 @@ func TestReplicas(t *testing.T) {
 }
 
 // TestManualRunsShareLock checks that a manual run waits for a run in progress but not for an idle leader.
-// This also holds for manual runs through a server in plan mode, which does not campaign.
+// The same applies to manual runs through a server in plan mode, which does not campaign.
 func TestManualRunsShareLock(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 2, TLS: lab.Plain})
@@ -173,7 +176,7 @@ func TestManualRunsShareLock(t *testing.T) {
 }
 
 // TestLongDefragKeepsLease checks that the remediator stays the leader while etcd's leader is defragmented
-// for longer than the lease's TTL. That member renews all leases and is the only configured endpoint.
+// for longer than the lease's TTL. etcd's leader renews all leases and is the only configured endpoint.
 func TestLongDefragKeepsLease(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, recoverPolicy)
@@ -195,7 +198,7 @@ func TestLongDefragKeepsLease(t *testing.T) {
 }
 
 // TestTwoActors starts two replicas under NOSPACE, when they cannot hold an election. Together they must
-// not delete more events than one would.
+// not delete more events than a single replica would.
 func TestTwoActors(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
@@ -210,7 +213,7 @@ func TestTwoActors(t *testing.T) {
 		s.retryUntil(remediate.Succeeded, remediate.NothingToDo)
 	}
 
-	must(t, c.RecoverSpace(t.Context())) // so that late deletes show in the size
+	must(t, c.RecoverSpace(t.Context())) // makes any late deletes show in the size in use
 	c.expectPrunedToTarget()
 }
 

@@ -44,7 +44,7 @@ func serve(t *testing.T, config string, args ...string) *server {
 	must(t, err)
 
 	t.Cleanup(func() {
-		// Make a server that does not stop dump its goroutines, which fails the test.
+		// If the server does not stop in time, SIGQUIT makes it dump its goroutines, which fails the test.
 		dump := time.AfterFunc(deadline, func() { _ = p.Signal(syscall.SIGQUIT) })
 		defer dump.Stop()
 
@@ -113,7 +113,7 @@ func (s *server) runs() (all []remediate.Run) {
 	return all
 }
 
-// awaitNewestRun waits until the newest run satisfies a condition, and returns that run.
+// awaitNewestRun waits until the newest run satisfies a condition and returns that run.
 func (s *server) awaitNewestRun(what string, wanted func(remediate.Run) bool) (run remediate.Run) {
 	s.t.Helper()
 	await(s.t, what, func() error {
@@ -147,7 +147,7 @@ func (s *server) fireAndAwait(alert string) remediate.Run {
 	})
 }
 
-// awaitMetric waits until a series has a value.
+// awaitMetric waits until a series has the wanted value.
 func (s *server) awaitMetric(series string, want float64) {
 	s.t.Helper()
 	awaitTrue(s.t, fmt.Sprint(series, " is ", want), func() bool { return s.metric(series) == want })
@@ -161,7 +161,7 @@ func (s *server) expectMetric(series string, want float64) {
 	}
 }
 
-// awaitLog waits until the log contains a text.
+// awaitLog waits until the server's log contains text.
 func (s *server) awaitLog(text string) {
 	s.t.Helper()
 	awaitTrue(s.t, "the log contains "+text, func() bool { return strings.Contains(s.Log(), text) })
@@ -184,7 +184,7 @@ func (s *server) expectUntilNextAttempt(what string, condition func() bool) {
 		return count
 	}
 
-	// An attempt is counted shortly after its run has finished.
+	// An attempt is counted shortly after its run has finished, so the first attempt may not be counted yet.
 	before := max(attempts(), 1)
 	awaitTrue(s.t, "another attempt", func() bool {
 		attempted := attempts() > before
@@ -195,7 +195,7 @@ func (s *server) expectUntilNextAttempt(what string, condition func() bool) {
 	})
 }
 
-// awaitPage waits until the status page contains a text, and returns the page.
+// awaitPage waits until the status page contains text and returns the page.
 func (s *server) awaitPage(text string) (page string) {
 	s.t.Helper()
 	await(s.t, "the page contains "+text, func() error {
@@ -214,7 +214,8 @@ func (s *server) retryUntil(outcomes ...remediate.Outcome) remediate.Run {
 	retried := time.Now()
 	return s.awaitNewestRun(fmt.Sprintf("a run ends: %v", outcomes), func(r remediate.Run) bool {
 		ended := slices.Contains(outcomes, r.Outcome)
-		if !ended && r.Outcome != "" && time.Since(retried) > 2*time.Second {
+		endedOtherwise := !ended && r.Outcome != ""
+		if endedOtherwise && time.Since(retried) > 2*time.Second {
 			s.post("/-/resume", "{}")
 			retried = time.Now()
 		}
@@ -222,7 +223,7 @@ func (s *server) retryUntil(outcomes ...remediate.Outcome) remediate.Run {
 	})
 }
 
-// metric returns the value of a series.
+// metric returns the value of a series, which is named without the etcdops_remediation_ prefix.
 func (s *server) metric(series string) float64 {
 	s.t.Helper()
 	_, body := s.request("GET", "/metrics", "")
@@ -264,7 +265,8 @@ func startStallingProxy(t *testing.T, m *lab.Member, method string) *stallingPro
 	t.Helper()
 	target, err := url.Parse(m.ClientURL())
 	must(t, err)
-	p := &stallingProxy{responses: make(chan struct{}, 9), release: make(chan struct{}, 9)}
+	const backlog = 9 // arbitrary; keeps senders from blocking
+	p := &stallingProxy{responses: make(chan struct{}, backlog), release: make(chan struct{}, backlog)}
 
 	httpProxy := httputil.NewSingleHostReverseProxy(target)
 	httpProxy.ErrorLog = log.New(io.Discard, "", 0)
@@ -274,7 +276,7 @@ func startStallingProxy(t *testing.T, m *lab.Member, method string) *stallingPro
 	grpcProxy := httputil.NewSingleHostReverseProxy(target)
 	grpcProxy.ErrorLog = httpProxy.ErrorLog
 	grpcProxy.Transport = &http.Transport{Protocols: &h2c}
-	grpcProxy.FlushInterval = -1
+	grpcProxy.FlushInterval = -1 // flush after every write, as gRPC streams require
 	grpcProxy.ModifyResponse = func(r *http.Response) error {
 		if strings.HasSuffix(r.Request.URL.Path, method) {
 			p.hold(r.Request.Context())
@@ -302,7 +304,7 @@ func startStallingProxy(t *testing.T, m *lab.Member, method string) *stallingPro
 	return p
 }
 
-// hold announces a response and blocks until it is released or ctx is canceled.
+// hold announces a response and blocks until the response is released or ctx is canceled.
 func (p *stallingProxy) hold(ctx context.Context) {
 	select {
 	case p.responses <- struct{}{}:

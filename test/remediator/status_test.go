@@ -13,9 +13,9 @@ import (
 
 const noProblems = "No problems"
 
-// TestLastingRefusals checks that check-config, the log and the status page report everything that would
-// block a recovery while the cluster is still healthy. During the outage, the run is refused without
-// waiting, and the blocked gauge stays at 1 until the policy allows the run.
+// TestLastingRefusals checks that, while the cluster is still healthy, check-config, the log, and the status
+// page report everything that would block a recovery. During the outage, the run is refused without waiting,
+// and the blocked gauge stays at 1 until the policy allows the run.
 func TestLastingRefusals(t *testing.T) {
 	t.Parallel()
 	const (
@@ -48,8 +48,8 @@ func TestLastingRefusals(t *testing.T) {
 	s.awaitPage(noProblems)
 }
 
-// TestPageProblems checks that the status page reports an alarm without an alert, and a temporary
-// refusal. Watching the alarms must not write raft entries.
+// TestPageProblems checks that the status page reports both a temporary refusal and an alarm for which no
+// alert has arrived. Watching the alarms must not write raft entries.
 func TestPageProblems(t *testing.T) {
 	t.Parallel()
 	const blocked = `blocked{cluster="lab",guard="stable",policy="reclaim"}`
@@ -67,7 +67,7 @@ func TestPageProblems(t *testing.T) {
 	c.raiseAlarm(pb.AlarmType_NOSPACE)
 	expectProblem("NOSPACE")
 	if entries := c.status().RaftIndex - before; entries != 1 {
-		t.Errorf("%d raft entries were written, want only the one for the alarm", entries)
+		t.Errorf("%d raft entries were written, want only the alarm's entry", entries)
 	}
 	must(t, c.Disarm(t.Context()))
 	s.awaitPage(noProblems)

@@ -11,13 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// withTerminalInput connects the standard input of a command to a terminal on which one line has been typed.
+// withTerminalInput connects a command's standard input to a pseudoterminal on which line has been typed.
 func withTerminalInput(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	must(t, err)
 	t.Cleanup(func() { keyboard.Close() })
 
+	// Look up and unlock the other end, as ptsname(3) and unlockpt(3) do.
 	number, err := unix.IoctlGetUint32(int(keyboard.Fd()), unix.TIOCGPTN)
 	must(t, err, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
 	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
@@ -31,8 +32,8 @@ func withTerminalInput(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
 }
 
 // TestConfirmation checks that a single question covers the plan and its risks, and that neither a dry run
-// nor a declined run writes a key. No run may change users or roles, which would invalidate the tokens of
-// other clients.
+// nor a declined run writes a key. No run may change users or roles, because that would invalidate
+// other clients' tokens.
 func TestConfirmation(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
@@ -45,8 +46,8 @@ func TestConfirmation(t *testing.T) {
 		defer c.expectNoChange()()
 		before := c.status().Header.Revision
 
-		expectExit(t, 0, commandWithoutConfig(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
-		output := expectExit(t, 2, withTerminalInput(t, "n", commandWithoutConfig(t, env, append([]string{"run"}, args...)...)))
+		expectExit(t, exitOK, commandWithoutConfig(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
+		output := expectExit(t, exitUsage, withTerminalInput(t, "n", commandWithoutConfig(t, env, append([]string{"run"}, args...)...)))
 		expectContains(t, output, "defragment m0", "No snapshot will be taken",
 			"the free disk space is unknown? [y/N]", "nothing was changed")
 		if now := c.status().Header.Revision; now != before {
@@ -58,7 +59,7 @@ func TestConfirmation(t *testing.T) {
 	c.fillWithHistory()
 	decline("recover_space")
 
-	expectExit(t, 0, withTerminalInput(t, "y", commandWithoutConfig(t, env, "run", "recover_space")))
+	expectExit(t, exitOK, withTerminalInput(t, "y", commandWithoutConfig(t, env, "run", "recover_space")))
 	c.awaitRecovery()
 
 	authNow, err := c.client().AuthStatus(t.Context())
