@@ -38,8 +38,8 @@ func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 // Lasting reports whether the verdict is a refusal that is not expected to clear on its own.
 func (v Verdict) Lasting() bool { return v.Verdict != VerdictAllow && v.Ends == 0 }
 
-// worseThan reports whether v is more severe than other. From most to least severe, the order is a lasting
-// refusal, a long refusal, a short refusal, a warning, and finally a verdict without any objection.
+// worseThan reports whether v is more severe than other. The order, from most to least severe, is a persistent
+// refusal, a temporary refusal (the longer, the worse), a warning, and no objection.
 func (v Verdict) worseThan(other Verdict) bool {
 	switch {
 	case v.Lasting() || other.Lasting():
@@ -51,7 +51,7 @@ func (v Verdict) worseThan(other Verdict) bool {
 	}
 }
 
-// Check returns each guard's worst verdict for the steps. A guard allows the steps that it does not check.
+// Check returns each guard's worst verdict for the steps. A guard allows any step that it does not apply to.
 func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) []Verdict {
 	verdicts := make([]Verdict, len(guards))
 	for i, g := range guards {
@@ -68,7 +68,7 @@ func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) [
 	return verdicts
 }
 
-// worstRefusal returns the refusal that lasts longest, or nil if there is none.
+// worstRefusal returns the longest-lasting refusal as a *Blocked, or nil if no guard refuses.
 func worstRefusal(verdicts []Verdict) error {
 	worst := Verdict{Verdict: VerdictAllow}
 	for _, v := range verdicts {
@@ -91,8 +91,8 @@ func isLasting(err error) bool {
 	return err != nil
 }
 
-// Preflight evaluates the guards for every kind of step that c.Policy can take, whether or not the
-// cluster needs that step now. This reveals configuration problems before an outage.
+// Preflight evaluates the guards for every kind of step that c.Policy can take, whether or not the cluster
+// needs that step now. Its purpose is to reveal configuration problems before an outage.
 func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	// Evaluate the guards as they would be when the policy acts. A policy that sets min_quota_used acts before
 	// the NOSPACE alarm is raised, which counts as maintenance rather than as an outage.
@@ -112,7 +112,7 @@ func preflightSteps(c *RunContext) []*Step {
 		steps = append(steps, &Step{Action: kind, Tentative: true})
 	}
 
-	// Also check each member's current size. Under NOSPACE these steps are tentative, because a
+	// Also check each member's current size. During a NOSPACE alarm, these steps are tentative because a
 	// compaction will change the sizes first.
 	if slices.Contains(kinds, StepDefrag) {
 		noSpace := c.Observation.NoSpace()

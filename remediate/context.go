@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace"
 )
 
-// RunContext is the mutable context of one run: its cluster, its policy and the newest observation.
+// RunContext holds the mutable state of one run: its cluster, its policy, and the newest observation.
 type RunContext struct {
 	Name     string
 	Address  string            // hash of the endpoints; changes if the name is reused for another cluster
@@ -33,7 +33,8 @@ type RunContext struct {
 	Ledger      Ledger
 	Now         func() time.Time
 
-	// StillAllowed returns an error if a long step must stop, for example after a pause.
+	// StillAllowed returns an error if a long-running step must stop, for example because the remediator has
+	// been paused.
 	StillAllowed func(ctx context.Context, s *Step) error
 	// Progress tells the operator what the run is doing.
 	Progress func(format string, args ...any)
@@ -65,8 +66,8 @@ func (c *RunContext) AlarmChanged() bool {
 	return c.Observation.NoSpace() != c.Outage
 }
 
-// AlarmSteps returns the steps that this run and earlier ones have started during the current
-// NOSPACE alarm, oldest first.
+// AlarmSteps returns the steps that this run and earlier runs have started during the current NOSPACE alarm,
+// oldest first.
 func (c *RunContext) AlarmSteps() []*Step {
 	lastWritable := c.History.LastWritable()
 
@@ -78,7 +79,8 @@ func (c *RunContext) AlarmSteps() []*Step {
 			continue
 		}
 
-		// The ledger is sorted newest first, so all remaining runs belong to earlier alarms too.
+		// The ledger is sorted newest first, so once a run belongs to an earlier alarm, all remaining runs do
+		// too.
 		earlierAlarm := r.Last(StepDisarm) != nil || r.StartedAt.Before(lastWritable)
 		if earlierAlarm {
 			break
@@ -88,8 +90,8 @@ func (c *RunContext) AlarmSteps() []*Step {
 	return steps
 }
 
-// Fingerprint summarizes an observation. It changes when a failed recovery is worth another attempt,
-// because keys were deleted, or members were restarted, defragmented or given another quota.
+// Fingerprint summarizes an observation in a string that changes when a failed recovery is worth retrying:
+// after keys are deleted, or after a member is restarted, defragmented, or given a different quota.
 func Fingerprint(o *etcd.Observation) string {
 	parts := []any{o.Revision()}
 	for _, m := range o.Reachable() {
@@ -116,15 +118,14 @@ type Live interface {
 	Defragment(ctx context.Context, url string, member uint64) error
 	// MoveLeader asks the leader at url to transfer leadership to the target member.
 	MoveLeader(ctx context.Context, url string, leader, target uint64) error
-	// Compact compacts the cluster, and waits up to 10 seconds for the member to finish.
+	// Compact compacts the keyspace and waits up to 10 seconds for the member to finish.
 	Compact(ctx context.Context, url string, member uint64, revision int64) error
-	// Delete deletes the keys that still have the given mod revision, in one transaction.
-	// deleted[i] reports whether keys[i] was deleted, and revision is the revision of the transaction.
+	// Delete deletes, in one transaction, those keys whose mod revision is unchanged. deleted[i] reports
+	// whether keys[i] was deleted, and revision is the transaction's revision.
 	Delete(ctx context.Context, url string, keys []etcd.KeyValue) (deleted []bool, revision int64, err error)
 	// Disarm clears the NOSPACE alarm of one member.
 	Disarm(ctx context.Context, url string, member uint64) error
-	// TryWrite checks that the cluster accepts writes. It grants and revokes a lease, and
-	// changes no key.
+	// TryWrite checks that the cluster accepts writes by granting and revoking a lease. No key is changed.
 	TryWrite(ctx context.Context, url string) error
 	// Snapshot writes the member's database to w, followed by its SHA-256 checksum.
 	Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error
@@ -132,22 +133,22 @@ type Live interface {
 
 // History gives access to this process's past observations of a cluster.
 type History interface {
-	// Stable returns the time since which the leader, term, members and versions have been unchanged,
-	// and a description of the last change. The time is zero if the cluster is currently unstable or has
-	// not been observed for 30 seconds.
+	// Stable returns the time since which the leader, term, members, and versions have been unchanged, along
+	// with a description of the last change. since is zero if the cluster is currently unstable or has not
+	// been observed for 30 seconds.
 	Stable() (since time.Time, last string)
 	// Latest returns the newest periodic observation, or an empty one if there has been none.
 	Latest() *etcd.Observation
 	// LastWritable returns when the cluster was last observed without the NOSPACE alarm, or the zero time.
 	LastWritable() time.Time
-	// LastActivity returns when a client last appeared to compact, defragment or delete many keys.
+	// LastActivity returns when a client last appeared to compact, defragment, or delete many keys.
 	LastActivity() time.Time
 	// TermSince returns when the current raft term was first observed, or the zero time.
 	TermSince() time.Time
-	// Changed describes how o differs from the last observation. It is empty if nothing has changed.
+	// Changed describes how o differs from the last observation, or returns "" if nothing has changed.
 	Changed(o *etcd.Observation) string
-	// ExpectLeader announces that this process is transferring leadership to a member, so that the
-	// change does not make the cluster unstable.
+	// ExpectLeader announces that this process is transferring leadership to a member so that the leader
+	// change does not count as instability.
 	ExpectLeader(member uint64)
 	// Maintain announces that this process is working on a member, for example defragmenting it. Until 30
 	// seconds after done is called, the cluster does not count as unstable if that member is unresponsive.

@@ -12,19 +12,19 @@ import (
 // maxIneffectiveRuns is the number of consecutive ineffective runs that opens the circuit breaker.
 const maxIneffectiveRuns = 2
 
-// Ledger holds the earlier runs and the pause state. The account parameter of its methods is the key under
-// which cooldowns and budgets are tracked; see config.Policy.Account.
+// Ledger holds past runs and the pause state. In its methods, account is the key under which cooldowns and
+// budgets are tracked; see config.Policy.Account.
 type Ledger struct {
 	// Runs is sorted newest first and must not be modified.
 	Runs []*Run
-	// Since is when this replica began to store runs. Older runs and those of other replicas are unknown.
+	// Since is when this replica began storing runs. Older runs and other replicas' runs are unknown.
 	Since time.Time
 	// Paused is when the remediator was paused, or zero if it is not paused.
 	Paused   time.Time
 	PausedBy string
 	// Resumed is when the remediator was last resumed. Circuit breakers ignore runs that finished before then.
 	Resumed time.Time
-	// Fault is set if the state cannot be read or written. Only dry runs are allowed then.
+	// Fault is set if the state cannot be read or written, in which case only dry runs are allowed.
 	Fault error
 }
 
@@ -39,8 +39,8 @@ func (l Ledger) applied(cluster, account string) (runs []*Run) {
 	return runs
 }
 
-// RunTimes returns the finish times of the maintenance runs that changed the cluster, oldest first. It
-// only includes runs that finished after the given time.
+// RunTimes returns the finish times of the maintenance runs that changed the cluster and finished after the
+// given time, oldest first.
 func (l Ledger) RunTimes(cluster, account string, after time.Time) (times []time.Time) {
 	for _, r := range l.applied(cluster, account) {
 		if r.FinishedAt.After(after) {
@@ -76,7 +76,7 @@ func (l Ledger) Breaker(cluster, account string) (reason string) {
 	return ""
 }
 
-// Recoveries returns how many NOSPACE alarms the runs of a policy have disarmed since the given time.
+// Recoveries returns how many NOSPACE alarms a policy's runs have disarmed since the given time.
 func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) {
 	for _, r := range l.Runs {
 		samePolicy := r.Cluster == cluster && r.Policy == policy
@@ -88,8 +88,8 @@ func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) 
 	return count
 }
 
-// Snapshots returns the steps that wrote regular snapshots of the cluster, oldest first, except those
-// whose files were deleted by later steps.
+// Snapshots returns the steps that wrote regular (non-rescue) snapshots of the cluster, oldest first. It omits
+// snapshots that a later step deleted.
 func (l Ledger) Snapshots(cluster string) (snapshots []*Step) {
 	var removed []string
 	for s := range l.steps(cluster) {
@@ -105,7 +105,7 @@ func (l Ledger) Snapshots(cluster string) (snapshots []*Step) {
 	return snapshots
 }
 
-// steps yields the steps that were started on the cluster, newest first, except those of rescues.
+// steps yields the steps that were started on the cluster, newest first. It skips rescues.
 func (l Ledger) steps(cluster string) iter.Seq[*Step] {
 	return func(yield func(*Step) bool) {
 		for _, r := range l.Runs {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// ledgerOf returns a ledger with the given runs of policy p on cluster prod, which are passed oldest first.
+// ledgerOf returns a ledger that holds the given runs for policy "p" on cluster "prod". Pass the runs oldest first.
 func ledgerOf(runs ...Run) (l Ledger) {
 	start := time.Now().Add(-time.Hour)
 	for i, r := range runs {
@@ -27,7 +27,7 @@ func ledgerOf(runs ...Run) (l Ledger) {
 	return l
 }
 
-// runThatReclaimed returns a run that reclaimed n of an estimated 100 bytes.
+// runThatReclaimed returns a run that reclaimed n of an estimated 100 bytes. The run is ineffective if n < 10.
 func runThatReclaimed(n int64) Run {
 	return Run{
 		Outcome: Succeeded,
@@ -35,32 +35,46 @@ func runThatReclaimed(n int64) Run {
 	}
 }
 
-// TestBreaker checks that two consecutive ineffective runs open the breaker, and that a resume closes it.
+// TestBreaker checks that two consecutive ineffective runs open the breaker and that resuming closes it.
 func TestBreaker(t *testing.T) {
+	effective := runThatReclaimed(50)
+	ineffective := runThatReclaimed(5)
+
+	// The breaker ignores runs that changed nothing, as well as recoveries from an outage.
 	refused := Run{Outcome: Refused}
-	recovery := runThatReclaimed(0)
-	recovery.Plan = &Plan{Outage: true}
+	ineffectiveRecovery := runThatReclaimed(0)
+	ineffectiveRecovery.Plan = &Plan{Outage: true}
 
-	for _, test := range []struct {
-		ledger Ledger
-		open   bool
+	for name, test := range map[string]struct {
+		ledger   Ledger
+		wantOpen bool
 	}{
-		{ledger: ledgerOf(runThatReclaimed(5), runThatReclaimed(50), runThatReclaimed(5)), open: false},
-		{ledger: ledgerOf(runThatReclaimed(50), runThatReclaimed(5), refused, runThatReclaimed(0)), open: true},
-		{ledger: ledgerOf(runThatReclaimed(5), recovery), open: false},
+		"an effective run resets the count": {
+			ledger: ledgerOf(ineffective, effective, ineffective),
+		},
+		"a refused run does not reset the count": {
+			ledger:   ledgerOf(effective, ineffective, refused, runThatReclaimed(0)),
+			wantOpen: true,
+		},
+		"a recovery does not count": {
+			ledger: ledgerOf(ineffective, ineffectiveRecovery),
+		},
 	} {
-		if reason := test.ledger.Breaker("prod", "p"); (reason != "") != test.open {
-			t.Errorf("got reason %q, want open to be %t", reason, test.open)
-		}
+		t.Run(name, func(t *testing.T) {
+			reason := test.ledger.Breaker("prod", "p")
+			if open := reason != ""; open != test.wantOpen {
+				t.Errorf("got open = %t (reason %q), want %t", open, reason, test.wantOpen)
+			}
 
-		test.ledger.Resumed = time.Now()
-		if reason := test.ledger.Breaker("prod", "p"); reason != "" {
-			t.Errorf("open after Resume: %s", reason)
-		}
+			test.ledger.Resumed = time.Now()
+			if reason := test.ledger.Breaker("prod", "p"); reason != "" {
+				t.Errorf("the breaker is still open after resuming: %s", reason)
+			}
+		})
 	}
 }
 
-// TestSnapshots checks that only files that were written and not removed are returned.
+// TestSnapshots checks that Snapshots returns only files that were written successfully and not removed later.
 func TestSnapshots(t *testing.T) {
 	l := ledgerOf(Run{Steps: []*Step{
 		{Action: StepSnapshot, File: "a"},

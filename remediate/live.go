@@ -54,7 +54,7 @@ func (l *liveCluster) MayDefragment(ctx context.Context, url string) error {
 	}
 
 	// HashKV requires the same role as Defragment. etcd checks the role first and then rejects the future
-	// revision, so nothing is hashed and any other error can be ignored.
+	// revision without hashing anything, so any other error can be ignored.
 	if _, err := client.HashKV(ctx, math.MaxInt64); errors.Is(err, etcd.ErrPermissionDenied) {
 		return err
 	}

@@ -10,13 +10,14 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// DisarmBelow is the fraction of the lowest quota that databases must be below before the NOSPACE alarm is
+// DisarmBelow is the fraction of the lowest quota that the databases must be under before the NOSPACE alarm is
 // disarmed. Without this margin, the next writes would raise the alarm again.
 const DisarmBelow = 0.9
 
-// Plan describes everything that a run is allowed to do. The same value is printed, approved and stored.
+// Plan describes everything that a run is allowed to do. The same value is printed, approved, and stored.
 type Plan struct {
-	// Outage is set for a recovery from NOSPACE or a rescue. Fewer guards apply to those than to maintenance.
+	// Outage is set for a rescue or a recovery from NOSPACE. Fewer guards apply to an outage than to
+	// maintenance.
 	Outage bool `json:"outage"`
 	// Summary states what was measured. If there are no phases, it explains why there is nothing to do.
 	Summary string  `json:"summary"`
@@ -30,7 +31,7 @@ type Plan struct {
 // Condition determines when a phase is needed.
 type Condition string
 
-// The conditions of a phase. IfFragmented, IfEventsHelp and IfPruned also require IfFull to be true.
+// Phase conditions. IfFragmented, IfEventsHelp, and IfPruned also require IfFull to be true.
 const (
 	Always       Condition = ""
 	IfFull       Condition = "full"        // a database is still too large
@@ -42,19 +43,19 @@ const (
 // Phase allows steps of one kind, under a condition and within limits.
 type Phase struct {
 	Index       int       `json:"index"`
-	Action      string    `json:"action"` // the kind of its steps
+	Action      string    `json:"action"` // the kind of step that the phase allows
 	If          Condition `json:"if,omitempty"`
 	Description string    `json:"description"` // human-readable condition and limits
 
-	// Members lists the IDs, in hex, of the members that a defrag phase may defragment, once each.
+	// Members lists the hex IDs of the members that a defrag phase may defragment, each at most once.
 	Members []string `json:"members,omitempty"`
 	// MoveLeader allows a defrag phase to transfer leadership before it defragments the leader.
 	MoveLeader bool `json:"move_leader,omitempty"`
 	// Keep is how much history a wait or compact phase preserves. If it is 0, no history is preserved.
 	Keep time.Duration `json:"keep_ns,omitempty"`
-	// Prefix is the key prefix below which a prune_events phase deletes events.
+	// Prefix is the key prefix under which a prune_events phase deletes events.
 	Prefix string `json:"prefix,omitempty"`
-	// OlderThan is the minimum age of the deleted events. If it is 0, events of any age may be deleted.
+	// OlderThan is the minimum age of the events to delete. If it is 0, events of any age may be deleted.
 	OlderThan time.Duration `json:"older_than_ns,omitempty"`
 	// MaxKeys is the maximum number of events to delete.
 	MaxKeys int64 `json:"max_keys,omitempty"`
@@ -68,7 +69,7 @@ func (p *Plan) Add(phases ...Phase) {
 	}
 }
 
-// allows reports whether one more step of a run is within the limits of the phase.
+// allows reports whether the run can take step s without exceeding the phase's limits.
 func (p Phase) allows(run *Run, s *Step) bool {
 	switch s.Action {
 	case StepWait: // a defrag phase may first have to wait for a compaction to finish
@@ -105,6 +106,7 @@ func (p Phase) tentativeSteps(o *etcd.Observation) []*Step {
 	return steps
 }
 
-// IsFor reports whether the plan was made for the cluster's current endpoints. Comparing cluster IDs would
-// not be enough, because etcd derives the ID from the peer URLs and a token, which tenants often share.
+// IsFor reports whether the plan was made for the cluster's current endpoints. Comparing cluster IDs would not
+// be enough, because etcd derives the ID from the peer URLs and the cluster token, and different tenants often
+// use the same values for both.
 func (p *Plan) IsFor(c RunContext) bool { return strings.HasPrefix(p.Basis, c.Address+"-") }

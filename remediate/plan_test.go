@@ -24,7 +24,9 @@ func TestOutsideThePlan(t *testing.T) {
 	} {
 		f := newFixture()
 		f.phase = test.phase
-		f.steps = []*Step{{Action: test.phase.Action, MemberID: "1", Keys: 10}, &test.second}
+		// The first step uses up the whole phase: its only member, or all of its keys.
+		first := Step{Action: test.phase.Action, MemberID: "1", Keys: prune.MaxKeys}
+		f.steps = []*Step{&first, &test.second}
 
 		run := f.run(t)
 		if run.Outcome != Refused || len(run.Steps) != 1 || !strings.HasSuffix(run.Reason, "is not in the plan") {
@@ -33,10 +35,10 @@ func TestOutsideThePlan(t *testing.T) {
 	}
 }
 
-// TestLostTurn checks that a run stops if it loses its lock, for example while the cluster settles.
+// TestLostTurn checks that a run stops if it loses its reservation, for example while the cluster settles.
 func TestLostTurn(t *testing.T) {
 	f := newFixture("1", "2")
-	f.apply = func() { f.turnErr = &Blocked{Guard: "election", Reason: "lost"} }
+	f.apply = func() { f.reservationErr = &Blocked{Guard: "election", Reason: "lost"} }
 
 	if run := f.run(t); run.RefusedBy != "election" || len(run.Steps) != 1 {
 		t.Errorf("want a refusal by the election guard after one step, got %s: %s", run.Outcome, run.Reason)

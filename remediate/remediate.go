@@ -23,25 +23,25 @@ import (
 type Action interface {
 	// Plan returns everything that a run of c.Policy is allowed to do, given c.Observation. It changes nothing.
 	Plan(ctx context.Context, c *RunContext) (*Plan, error)
-	// Steps returns the next steps of a phase, given c.Observation, or none if the phase is complete or not
+	// Steps returns a phase's next steps, given c.Observation. It returns none if the phase is complete or not
 	// needed. It changes nothing.
 	Steps(ctx context.Context, c *RunContext, phase Phase) ([]*Step, error)
-	// Apply executes a step, verifies it, and records the results in it. If ctx is canceled, Apply stops
-	// after the current transaction or member.
+	// Apply executes a step, verifies the result, and records it in s. If ctx is canceled, Apply stops after
+	// the current transaction or member.
 	Apply(ctx context.Context, c *RunContext, phase Phase, s *Step) error
 }
 
-// Guard is a safety check. It is evaluated for all planned steps before the first one, and again right
+// Guard is a safety check. It is evaluated for all planned steps before the run starts, and again immediately
 // before each step.
 type Guard struct {
-	Name  string   // appears in run records and as the guard label of metrics
+	Name  string   // appears in run records and as the value of the guard label in metrics
 	Steps []string // the kinds of steps that the guard checks
 	// Check returns nil or a Warning to allow a step, and a *Blocked to refuse it. Any other error means
 	// that the guard cannot be evaluated, which also refuses the step.
 	Check func(ctx context.Context, c *RunContext, s *Step) error
 
 	MaintenanceOnly bool // the guard does not apply to a recovery from NOSPACE or a rescue
-	DuringStep      bool // the guard is also evaluated during long steps
+	DuringStep      bool // the guard is also evaluated during long-running steps
 }
 
 // Warning is the result of a guard that allows a step despite a risk.
@@ -56,8 +56,8 @@ func Warn(format string, args ...any) error { return Warning(fmt.Sprintf(format,
 type Blocked struct { //nolint:errname // it is a refusal rather than a failure
 	Guard  string // set by the runner if a Guard refuses
 	Reason string // what is wrong, where, and what to do
-	// After is the time until the refusal may clear on its own. It is 0 if that is unknown or an
-	// operator has to act. Manual runs wait for the refusal to clear, and alerts are retried after this time.
+	// After is the time until the refusal may clear on its own. It is 0 if that time is unknown or an operator
+	// has to act. A manual run waits for the refusal to clear; an alert is retried after this delay.
 	After time.Duration
 }
 
@@ -73,7 +73,8 @@ func Refuse(format string, args ...any) error {
 	return &Blocked{Reason: fmt.Sprintf(format, args...)}
 }
 
-// RefuseFor returns a refusal that may clear after the given time, which is at least a second.
+// RefuseFor returns a refusal that may clear after the given delay. The delay is raised to at least one
+// second.
 func RefuseFor(after time.Duration, format string, args ...any) error {
 	return &Blocked{Reason: fmt.Sprintf(format, args...), After: max(after, time.Second)}
 }
@@ -94,8 +95,8 @@ const (
 
 // Step is one change to one member, with its result. Steps are stored and shown by the API.
 type Step struct {
-	Action     string    `json:"action"` // one of the kinds above
-	Phase      int       `json:"phase"`  // index in the plan
+	Action     string    `json:"action"` // one of the Step constants
+	Phase      int       `json:"phase"`  // index into Plan.Phases
 	URL        string    `json:"url"`
 	Member     string    `json:"member"`
 	MemberID   string    `json:"member_id,omitempty"` // in hex, as etcdctl prints it
@@ -103,15 +104,16 @@ type Step struct {
 	StartedAt  time.Time `json:"started_at,omitzero"` // zero if the step is only planned
 	FinishedAt time.Time `json:"finished_at,omitzero"`
 
-	// BeforeBytes and AfterBytes are the size of the member's database. For a compaction, they are the
-	// largest size in use of any voter.
+	// BeforeBytes and AfterBytes are the member's database size before and after the step. For a compaction,
+	// they are the largest in-use size among the voters.
 	BeforeBytes int64 `json:"before_bytes"`
 	AfterBytes  int64 `json:"after_bytes"`
 	// Keys is the number of keys to delete and, once the step has run, the number that were deleted.
 	// For a snapshot, it is the number of keys in the file.
 	Keys int64 `json:"keys"`
-	// Revision is the revision of a wait, a compaction, the last delete or a snapshot. For a
-	// defragmentation under NOSPACE, it is the compacted revision.
+	// Revision is the revision that the step waited for, compacted to, or saved in a snapshot. For a prune
+	// step, it is the revision of the last delete. For a defragmentation during a NOSPACE alarm, it is the
+	// compacted revision.
 	Revision int64  `json:"revision"`
 	Error    string `json:"error"`
 
@@ -121,11 +123,11 @@ type Step struct {
 	Estimate int64    `json:"estimate_bytes,omitempty"` // bytes that the step is expected to reclaim
 	File     string   `json:"file,omitempty"`           // path of the snapshot
 	Removed  []string `json:"removed,omitempty"`        // older snapshots that retention deleted
-	Warning  string   `json:"warning,omitempty"`        // needs attention although the step succeeded
+	Warning  string   `json:"warning,omitempty"`        // a problem that needs attention even though the step succeeded
 
-	// These fields identify the cluster and the state of its raft log when a snapshot was taken. A
-	// restored cluster may keep its ID and get a higher revision (etcdutl snapshot restore
-	// --bump-revision), but its raft log starts over.
+	// These fields identify the cluster and the state of its raft log when a snapshot was taken. The raft
+	// state reveals a restore: a restored cluster may keep its ID and even have a higher revision (etcdutl
+	// snapshot restore --bump-revision), but its raft log starts over.
 	ClusterID string `json:"cluster_id,omitempty"` // in hex
 	RaftTerm  uint64 `json:"raft_term,omitempty"`
 	RaftIndex uint64 `json:"raft_index,omitempty"`
@@ -151,8 +153,8 @@ func (s *Step) Done() bool { return !s.FinishedAt.IsZero() && s.Error == "" }
 // Interrupts reports whether the step takes a member out of service or changes the leader.
 func (s *Step) Interrupts() bool { return s.Action == StepDefrag || s.Action == StepMoveLeader }
 
-// Target returns the member that a step is for, and whether it was found. Members are matched by ID, because
-// several of them may share a URL, and a member's endpoint may have changed.
+// Target returns the member that a step applies to and reports whether it was found. It matches by ID because
+// several members may share a URL and a member's endpoint may have changed.
 func Target(o *etcd.Observation, s *Step) (etcd.MemberState, bool) {
 	for _, m := range o.Members {
 		if etcd.FormatID(m.ID) == s.MemberID {

@@ -15,27 +15,27 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// LoginNeedsQuorum explains a login that has timed out during a rescue.
+// LoginNeedsQuorum is the explanation given when a login times out during a rescue.
 const LoginNeedsQuorum = "a login with a password needs a quorum; " +
 	"use a client certificate whose common name is a user with the root role, or copy the member's data directory"
 
-// Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
+// Rescues reports whether the run takes a snapshot because the cluster has lost quorum.
 func (c *RunContext) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
 
-// OnlyRescues reports whether the run may only take a rescue snapshot, and therefore has nothing to do while
-// the cluster has a quorum.
+// OnlyRescues reports whether the run is limited to taking a rescue snapshot and therefore has nothing to do
+// while the cluster has quorum.
 func (c *RunContext) OnlyRescues() bool {
 	forQuorumLoss := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
 	return forQuorumLoss || c.Policy.OnlyRescues()
 }
 
-// NeedsRescue reports whether the policy takes snapshots and a member is responding without a quorum.
+// NeedsRescue reports whether the policy takes snapshots and a member is responding but has lost quorum.
 func (c *RunContext) NeedsRescue() bool {
 	return c.Policy.Action == config.ActionSnapshot && len(c.Observation.Survivors()) > 0
 }
 
-// RescueDirectory returns the directory for rescue snapshots, which may not exist yet. It prefers the policy's
-// store, and falls back to c.DefaultRescueDirectory if there is no store or the store is not writable.
+// RescueDirectory returns the directory for rescue snapshots. It prefers the policy's store and falls back to
+// c.DefaultRescueDirectory if there is no store or the store is not writable. The directory may not exist yet.
 func (c *RunContext) RescueDirectory() string {
 	store := c.SnapshotStore()
 	if store == nil {
@@ -50,7 +50,7 @@ func (c *RunContext) RescueDirectory() string {
 	return dir
 }
 
-// ExistingAncestor returns dir if it exists, and otherwise its nearest ancestor that exists.
+// ExistingAncestor returns dir if it exists, and otherwise its nearest existing ancestor.
 func ExistingAncestor(dir string) string {
 	for errors.Is(unix.Access(dir, unix.F_OK), fs.ErrNotExist) && dir != filepath.Dir(dir) {
 		dir = filepath.Dir(dir)

@@ -25,7 +25,7 @@ const (
 	Expired          Outcome = "expired"
 )
 
-// Outcomes lists all outcomes, so that their metrics can be initialized.
+// Outcomes lists all outcomes so that their metrics can be initialized.
 var Outcomes = []Outcome{Succeeded, Failed, Refused, Planned, NothingToDo, Interrupted, AwaitingApproval, Expired}
 
 // The kinds of triggers.
@@ -78,7 +78,7 @@ type Run struct {
 	Guards      []Verdict `json:"guards"`
 	Steps       []*Step   `json:"steps"`
 
-	// Progress describes the current step. It is only set in API responses.
+	// Progress describes the current step. It is set only in API responses.
 	Progress string `json:"progress,omitempty"`
 
 	// RefusedBy is the name of the guard that refused the run.
@@ -87,12 +87,12 @@ type Run struct {
 	RetryAfter time.Duration `json:"-"`
 	// StepRejected is set if a defragmentation failed with an error that is not transient.
 	StepRejected bool `json:"-"`
-	// StalledAt is the cluster's Fingerprint after a recovery that could not free enough space. The recovery
-	// is not worth retrying until the fingerprint changes.
+	// StalledAt is the cluster's Fingerprint after a recovery failed to free enough space. The recovery is not
+	// worth retrying until the fingerprint changes.
 	StalledAt string `json:"-"`
 
 	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
-	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // deadline for the approval
+	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // approval deadline
 	Waited         time.Duration `json:"waited_ns,omitempty"` // time that does not count toward max_duration
 }
 
@@ -150,13 +150,13 @@ func (r *Run) Pruned() int64 {
 // Outage reports whether the run is a recovery from NOSPACE or a rescue, rather than maintenance.
 func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
 
-// Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
+// Rescues reports whether the run takes a snapshot because the cluster has lost quorum.
 func (r *Run) Rescues() bool { return r.Outage() && r.Action == config.ActionSnapshot }
 
 // Manual reports whether an operator started the run.
 func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerManual }
 
-// Last returns the last successful step of a kind, or nil if there is none.
+// Last returns the last successful step of the given kind, or nil if there is none.
 func (r *Run) Last(kind string) *Step {
 	for _, s := range slices.Backward(r.Steps) {
 		if s.Action == kind && s.Done() {
@@ -166,8 +166,8 @@ func (r *Run) Last(kind string) *Step {
 	return nil
 }
 
-// Did reports whether the phase has a successful step of the given kind for the member with the given ID.
-// An ID of 0 matches any member.
+// Did reports whether the run has completed a step of the given kind for the given member in the given phase.
+// A member ID of 0 matches any member.
 func (r *Run) Did(phase Phase, kind string, member uint64) bool {
 	return slices.ContainsFunc(r.Steps, func(s *Step) bool {
 		sameMember := member == 0 || s.MemberID == etcd.FormatID(member)

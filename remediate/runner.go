@@ -23,13 +23,14 @@ import (
 )
 
 const (
-	storeTimeout    = 10 * time.Minute // how long storing the outcome of a run is retried
+	storeTimeout    = 10 * time.Minute // how long to keep trying to store a run's outcome
+	storeRetryDelay = 5 * time.Second  // delay between attempts to store the outcome
 	approvalTimeout = 30 * time.Minute // how long an operator has to approve a plan
 
-	// maxOutageWait replaces Runner.MaxWait for a run that an alert starts during an outage.
+	// maxOutageWait replaces Runner.MaxWait for alert-triggered runs during an outage.
 	maxOutageWait = 25 * time.Second
-	// extraWaitAfterStart is added to Runner.MaxWait once a run has taken a step, so that a short refusal
-	// does not leave the work half done.
+	// extraWaitAfterStart is added to Runner.MaxWait once a run has taken a step so that a brief refusal does
+	// not leave the work half done.
 	extraWaitAfterStart = 2 * time.Minute
 
 	// maxObservationAge is the maximum age of the observation from which a step is chosen.
@@ -38,7 +39,7 @@ const (
 	maxRetries = 3
 )
 
-// RefusedPlan is the guard name under which a run is refused if its plan no longer fits the cluster or
+// RefusedPlan is the guard name recorded when a run is refused because its plan no longer fits the cluster or
 // the policy.
 const RefusedPlan = "plan"
 
@@ -49,12 +50,12 @@ var (
 	errAlarmChanged = errors.New("the NOSPACE alarm was raised or disarmed")
 )
 
-// refusePlan returns a lasting refusal under the name RefusedPlan.
+// refusePlan returns a persistent refusal with the guard name RefusedPlan.
 func refusePlan(format string, args ...any) error {
 	return &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf(format, args...)}
 }
 
-// State stores runs and their steps. A step is only applied after it has been stored.
+// State stores runs and their steps. A step is applied only after it has been stored.
 type State interface {
 	// PutRun stores a run, replacing an earlier version with the same ID.
 	PutRun(r *Run) error
@@ -64,9 +65,9 @@ type State interface {
 
 // Reservation gives one run at a time the exclusive right to change a cluster.
 type Reservation interface {
-	// Acquire reserves the cluster for a step, unless the run has already reserved it. It returns ErrQueued if
-	// the cluster is still busy after a few seconds, and a *Blocked if the run must not proceed. isNew is true
-	// if another run may have acted since the last call.
+	// Acquire reserves the cluster for a step unless the run already holds the reservation. It returns
+	// ErrQueued if the cluster is still busy after a few seconds, and a *Blocked if the run must not proceed.
+	// isNew is true if another run may have acted since the last call.
 	Acquire(ctx context.Context, c *RunContext, s *Step) (isNew bool, err error)
 	// Err returns a *Blocked if the reservation was lost.
 	Err() error
@@ -82,7 +83,7 @@ type Runner struct {
 	State       State
 	Reservation Reservation
 	Log         *slog.Logger
-	// MaxWait is how long the run may wait in total for guards that refuse temporarily.
+	// MaxWait is the total time that the run may spend waiting for temporary refusals to clear.
 	MaxWait time.Duration
 
 	began      time.Time     // when planning began
@@ -90,7 +91,7 @@ type Runner struct {
 	guardWaits time.Duration // total time spent waiting for guards
 }
 
-// DryRun plans the run and evaluates the guards for all its steps. It only returns an error if the run
+// DryRun plans the run and evaluates the guards for all of its steps. It returns an error only if the run
 // cannot be stored.
 func (r *Runner) DryRun(ctx context.Context) error {
 	run := r.Context.Run
@@ -108,8 +109,8 @@ func (r *Runner) DryRun(ctx context.Context) error {
 	}
 }
 
-// Execute executes the approved plan in Run.Plan, or makes a new plan if there is none. It only returns
-// an error if the run cannot be stored, in which case it has made no further changes.
+// Execute carries out the approved plan in Run.Plan, making a plan first if there is none. It returns an error
+// only if the run cannot be stored, in which case it makes no further changes.
 func (r *Runner) Execute(ctx context.Context) error {
 	defer r.Reservation.Release()
 	r.Context.StillAllowed = r.stillAllowed
@@ -118,8 +119,8 @@ func (r *Runner) Execute(ctx context.Context) error {
 		return r.finish(ctx, Failed, err)
 	}
 
-	// An unhealthy cluster can also produce an empty plan, so check the guards before reporting that there
-	// is nothing to do. Snapshots are exempt, because they are allowed on any cluster.
+	// An unhealthy cluster can also produce an empty plan, so check the guards before reporting that there is
+	// nothing to do. Snapshots are exempt because they are allowed regardless of the cluster's health.
 	phases := r.Context.Run.Plan.Phases
 	if len(phases) == 0 && r.Context.Policy.Action != config.ActionSnapshot {
 		if refusal := r.checkGeneralGuards(ctx); isLasting(refusal) {
@@ -135,8 +136,8 @@ func (r *Runner) Execute(ctx context.Context) error {
 	return r.finish(ctx, Succeeded, nil)
 }
 
-// checkGeneralGuards evaluates the guards that are not specific to an action, and returns the worst refusal.
-// Those are the guards that apply to a wait step.
+// checkGeneralGuards evaluates the guards that are not specific to any action and returns the worst refusal.
+// It selects them by checking a wait step, to which no other guards apply.
 func (r *Runner) checkGeneralGuards(ctx context.Context) error {
 	c := r.Context
 	c.Outage = c.Policy.EndsOutage()
@@ -161,7 +162,7 @@ func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
 	return steps, err
 }
 
-// plan makes a plan if the run has none, and verifies that it still applies.
+// plan makes a plan if the run has none and verifies that the plan still applies.
 func (r *Runner) plan(ctx context.Context) error {
 	c := r.Context
 	if err := r.checkReachable(ctx); err != nil {
@@ -197,8 +198,8 @@ func (r *Runner) plan(ctx context.Context) error {
 	return nil
 }
 
-// checkReachable refuses the run if too little of the cluster is responding to make a plan. A rescue snapshot
-// needs only one responding member. All other runs also need the member list.
+// checkReachable refuses the run if the cluster is too unresponsive to make a plan. A rescue snapshot needs
+// only one responding member; all other runs also need the member list.
 func (r *Runner) checkReachable(ctx context.Context) error {
 	c := r.Context
 	if c.Policy.Action == config.ActionSnapshot && !c.Observation.AnyUp() {
@@ -212,7 +213,7 @@ func (r *Runner) checkReachable(ctx context.Context) error {
 	return nil
 }
 
-// planBasis returns the value of Plan.Basis for the current endpoints, cluster ID and policy.
+// planBasis returns the value of Plan.Basis for the current endpoints, cluster ID, and policy.
 func planBasis(c *RunContext) (string, error) {
 	policy, err := json.Marshal(c.Policy)
 	if err != nil {
@@ -223,8 +224,8 @@ func planBasis(c *RunContext) (string, error) {
 	return fmt.Sprintf("%s-%x-%.8x", c.Address, c.Observation.ClusterID, policyHash), nil
 }
 
-// checkPlan evaluates the guards for the steps of all phases, so that a run does not start or wait only
-// to be refused later. It returns those steps even if a guard refuses them.
+// checkPlan evaluates the guards for the steps of all phases so that a run does not start or wait only to be
+// refused later. It returns the steps even if a guard refuses them.
 func (r *Runner) checkPlan(ctx context.Context) ([]*Step, error) {
 	c := r.Context
 	if len(c.Run.Plan.Phases) == 0 {
@@ -248,8 +249,8 @@ func (r *Runner) checkPlan(ctx context.Context) ([]*Step, error) {
 	}
 	refusal := r.check(ctx, required...)
 
-	// Compaction and defragmentation may be enough, so a guard that only forbids deletes does not stop a
-	// recovery.
+	// Compaction and defragmentation may free enough space, so a guard that forbids only deletes produces a
+	// warning instead of stopping the recovery.
 	for i, v := range Check(ctx, c, r.Guards, lastResort...) {
 		if v.worseThan(c.Run.Guards[i]) {
 			r.warn("if events have to be deleted: " + v.Reason)
@@ -258,7 +259,7 @@ func (r *Runner) checkPlan(ctx context.Context) ([]*Step, error) {
 	return all, refusal
 }
 
-// explainEmptyPlan records why there is nothing to do, and whether the guards would allow the action.
+// explainEmptyPlan records why there is nothing to do and whether the guards would allow the action.
 func (r *Runner) explainEmptyPlan(ctx context.Context) {
 	run := r.Context.Run
 
@@ -269,8 +270,8 @@ func (r *Runner) explainEmptyPlan(ctx context.Context) {
 	}
 }
 
-// plannedSteps returns the steps that a phase is expected to take. They are exact only for an unconditional
-// first phase. The steps of all other phases depend on earlier results, and are tentative.
+// plannedSteps returns the steps that a phase is expected to take. Only an unconditional first phase has exact
+// steps. In all other phases, the steps depend on earlier results and are tentative.
 func (r *Runner) plannedSteps(ctx context.Context, phase Phase) (steps []*Step, err error) {
 	if phase.Index == 0 && phase.If == Always {
 		steps, err = r.Action.Steps(ctx, r.Context, phase)
@@ -287,8 +288,8 @@ func (r *Runner) plannedSteps(ctx context.Context, phase Phase) (steps []*Step, 
 	return steps, nil
 }
 
-// refusalOr runs the preflight checks and returns a lasting refusal if there is one, and err otherwise. Such
-// a refusal is more informative than a failed request, and makes waiting pointless.
+// refusalOr runs the preflight checks and returns a persistent refusal if they find one, or err otherwise. A
+// persistent refusal is more informative than a failed request and makes waiting pointless.
 func (r *Runner) refusalOr(ctx context.Context, err error) error {
 	c := r.Context
 
@@ -321,15 +322,15 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 		case step.Action == StepDisarm:
 			return nil // this run has cleared the alarm
 		case r.Context.Rescues():
-			return nil // skip the next observation, which takes seconds without a quorum
+			return nil // skip the next observation, which takes seconds without quorum
 		}
 
 		r.observe(ctx)
 	}
 }
 
-// mayContinue reports whether a run continues after a step has failed. Maintenance always stops, and so does
-// any run whose defragmentation has failed.
+// mayContinue reports whether a run may continue after a step has failed. Maintenance stops after any failure,
+// and every run stops after a failed defragmentation.
 func mayContinue(c *RunContext, s *Step, err error) bool {
 	switch {
 	case !c.Outage, s.Action == StepDefrag:
@@ -350,7 +351,7 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 		return nil, err
 	}
 
-	// Waiting for revisions to age takes long and changes nothing, so let other runs act in the meantime.
+	// Waiting for revisions to age takes a long time and changes nothing, so let other runs act meanwhile.
 	waitsForRevisions := step.Action == StepWait && phase.Keep > 0
 	if waitsForRevisions {
 		r.Reservation.Release()
@@ -376,8 +377,8 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 	return step, cmp.Or(err, r.Reservation.Err())
 }
 
-// allowedStep returns the next step of a phase for the last observation, if the plan and the guards
-// allow it.
+// allowedStep returns a phase's next step, based on the latest observation, if the plan and the guards allow
+// that step.
 func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	c := r.Context
 	switch {
@@ -420,7 +421,8 @@ func (r *Runner) waitToSettle(ctx context.Context, next *Step) error {
 	}
 	settledAt := previous.FinishedAt.Add(c.Policy.Defrag.Settle)
 
-	// Wake up every second to update the progress, and so that the wait does not delay a recovery from NOSPACE.
+	// Wake up every second to report progress and to check for a NOSPACE alarm, since this wait must not delay
+	// a recovery.
 	for {
 		remaining := settledAt.Sub(c.Now())
 		if remaining <= 0 {
@@ -439,7 +441,7 @@ func (r *Runner) waitToSettle(ctx context.Context, next *Step) error {
 	}
 }
 
-// executeStep records a step, applies it and records its result.
+// executeStep records a step, applies it, and records its result.
 func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	c := r.Context
 	run := c.Run
@@ -466,8 +468,8 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 			"before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes, "keys", s.Keys, "revision", s.Revision)
 	}
 
-	// ErrOtherMember means that the request was not sent, so the step must not count toward the cooldown.
-	// A compaction is the exception: it sends one request per member, and earlier ones may have succeeded.
+	// ErrOtherMember means that the request was not sent, so the step must not count toward the cooldown. A
+	// compaction is the exception: it sends one request per member, and earlier requests may have succeeded.
 	if errors.Is(err, etcd.ErrOtherMember) && s.Action != StepCompact {
 		s.StartedAt = time.Time{}
 		s.FinishedAt = time.Time{}
@@ -481,8 +483,8 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	return err
 }
 
-// untilAllowed calls try and returns its error. It retries with a new observation while the run is queued, and
-// after a temporary refusal that is expected to clear within the run's remaining wait time.
+// untilAllowed calls try and returns its error. It retries with a new observation if the run is queued or if
+// try returns a temporary refusal that is expected to clear within the run's remaining wait time.
 func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 	var lastLoggedGuard string
 
@@ -510,7 +512,8 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 		r.Context.Progress("waiting: %s", refusal)
 		r.Reservation.Release()
 
-		// The refusal may clear early, so check again every 1 to 10 seconds.
+		// The refusal may clear early, so check again after a tenth of its expected duration, clamped to
+		// between 1 and 10 seconds.
 		pause := min(max(refusal.After/10, time.Second), 10*time.Second)
 		r.guardWaits += pause + r.Context.Observation.Took
 		if err := r.sleep(ctx, pause); err != nil {
@@ -540,7 +543,7 @@ func (r *Runner) observe(ctx context.Context) {
 	r.observed = time.Now()
 }
 
-// sleep waits for d. The time does not count toward max_duration.
+// sleep waits for d, which does not count toward max_duration.
 func (r *Runner) sleep(ctx context.Context, d time.Duration) error {
 	r.Context.Run.Waited += d
 	return timeutil.Sleep(ctx, d)
@@ -559,7 +562,7 @@ func (r *Runner) check(ctx context.Context, steps ...*Step) error {
 	return worstRefusal(run.Guards)
 }
 
-// warn records a warning once.
+// warn records a warning unless the run already has it.
 func (r *Runner) warn(warning string) {
 	run := r.Context.Run
 	if !slices.Contains(run.Warnings, warning) {
@@ -577,7 +580,7 @@ func (r *Runner) checkDuration() error {
 	return nil
 }
 
-// stillAllowed repeats the checks whose result may change during a long step.
+// stillAllowed repeats the checks whose results may change during a long-running step.
 func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
 	c := r.Context
 	c.Ledger = r.State.Ledger()
@@ -591,7 +594,7 @@ func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
 	)
 }
 
-// finish sets the outcome of the run and stores it. If err is not nil, it determines the outcome.
+// finish sets the run's outcome and stores the run. A non-nil err overrides the given outcome.
 func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	c := r.Context
 	run := c.Run
@@ -645,8 +648,8 @@ func isCancellation(ctx context.Context, err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
 }
 
-// storeOutcome stores the finished run. It retries, because a run without an outcome does not count
-// toward the cooldown and the budget.
+// storeOutcome stores the finished run. It retries on failure because a run without an outcome does not count
+// toward the cooldown or the budget.
 func (r *Runner) storeOutcome(ctx context.Context) error {
 	c := r.Context
 	run := c.Run
@@ -664,12 +667,12 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 
 		r.Log.Error("cannot store the outcome of the run, retrying", "err", err)
 		c.Progress("the run has finished, but cannot be stored: %v", err)
-		_ = timeutil.Sleep(ctx, 5*time.Second) // after a cancellation, try one last time
+		_ = timeutil.Sleep(ctx, storeRetryDelay) // if ctx is canceled, the loop tries one last time
 	}
 }
 
-// recordRefusal records why the run was refused. It adds the refusal to r.Guards unless one with the same name
-// is already listed, so that refusals by actions appear next to those by guards.
+// recordRefusal records why the run was refused. It also adds the refusal to r.Guards, unless a refusal with
+// the same name is already there, so that refusals by actions and by guards are listed together.
 func (r *Run) recordRefusal(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.After
@@ -700,7 +703,7 @@ func describeOutcome(run *Run, err error) string {
 	}
 }
 
-// describeFailure explains why a run has stopped and, if it had started, how far it got.
+// describeFailure explains why a run stopped and, if it had started, how far it got.
 func describeFailure(run *Run, err error) string {
 	done := countDone(run.Steps)
 	if done == 0 && !run.Interrupted {
@@ -709,7 +712,7 @@ func describeFailure(run *Run, err error) string {
 	return fmt.Sprintf("stopped after %s: %v", english.Plural(done, "step", ""), err)
 }
 
-// describeSuccess summarizes a successful run, followed by its warnings.
+// describeSuccess returns a summary of a successful run, followed by the run's warnings.
 func describeSuccess(run *Run) string {
 	summary := english.Plural(countDone(run.Steps), "step", "") + " done"
 	if run.Last(StepDisarm) != nil {
@@ -735,8 +738,8 @@ func countDone(steps []*Step) (count int) {
 	return count
 }
 
-// planSize returns the size of a run's plan, such as "3 steps". If some steps are tentative, their number is
-// not known yet, so it counts the phases instead.
+// planSize returns the size of a run's plan, such as "3 steps". If any step is tentative, the number of steps
+// is not known yet, so planSize counts phases instead.
 func planSize(run *Run) string {
 	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) {
 		return english.Plural(len(run.Plan.Phases), "phase", "")
@@ -744,8 +747,8 @@ func planSize(run *Run) string {
 	return english.Plural(len(run.Steps), "step", "")
 }
 
-// describeSnapshotFile names the file that a snapshot run has written, or states that none was written. It
-// returns an empty string if there is nothing to add to the outcome.
+// describeSnapshotFile names the file that a snapshot run wrote or states that none was written. It returns an
+// empty string if there is nothing to add to the outcome.
 func describeSnapshotFile(run *Run) string {
 	if run.Action != config.ActionSnapshot || run.Outcome == NothingToDo {
 		return ""
@@ -756,7 +759,7 @@ func describeSnapshotFile(run *Run) string {
 
 	hasFile := slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" })
 	switch {
-	case hasFile: // the snapshot was written, but deleting old ones failed
+	case hasFile: // the snapshot was written, but deleting old snapshots failed
 		return ""
 	case run.Rescues() && run.Outcome == Planned:
 		return "no file was written because this is a dry run. " +

@@ -18,23 +18,24 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 )
 
-// fixture fakes the action, state, turn and cluster of one run, and records the runner's calls.
+// fixture fakes the action, state, reservation, and cluster for one run. It records the runner's calls.
 type fixture struct {
 	Live
-	calls    []string
-	phase    Phase   // the plan's only phase
-	steps    []*Step // the steps that the action returns
-	planErr  error
-	applyErr error
-	turnErr  error
-	storeErr map[string]error // errors that PutRun returns once, keyed by the recorded call
-	guard    func(*Step) error
-	apply    func()
+	calls          []string
+	phase          Phase   // the plan's only phase
+	steps          []*Step // the steps that the action returns
+	planErr        error
+	applyErr       error
+	reservationErr error
+	storeErr       map[string]error // errors that PutRun returns once, keyed by a call such as "store 2 succeeded"
+	guard          func(*Step) error
+	apply          func()
 
 	runContext *RunContext
 	runner     *Runner
 }
 
+// call records a call and returns its text.
 func (f *fixture) call(format string, args ...any) string {
 	f.calls = append(f.calls, fmt.Sprintf(format, args...))
 	return f.calls[len(f.calls)-1]
@@ -71,6 +72,8 @@ func (f *fixture) refuse(member string, err error) {
 
 func (*fixture) Ledger() Ledger { return Ledger{} }
 
+// PutRun records the call as "store <number of steps> <outcome>". The outcome is empty while the run is in
+// progress.
 func (f *fixture) PutRun(r *Run) error {
 	call := f.call("store %d %s", len(r.Steps), r.Outcome)
 	err := f.storeErr[call]
@@ -87,7 +90,7 @@ func (f *fixture) Observe(context.Context) *etcd.Observation {
 }
 
 func (*fixture) Acquire(context.Context, *RunContext, *Step) (bool, error) { return false, nil }
-func (f *fixture) Err() error                                              { return f.turnErr }
+func (f *fixture) Err() error                                              { return f.reservationErr }
 func (f *fixture) Release()                                                { f.call("release") }
 
 // newFixture returns a fixture for a run that defragments the given members.
@@ -136,7 +139,7 @@ func (f *fixture) run(t *testing.T) *Run {
 	return f.runContext.Run
 }
 
-// TestOrder checks that every step is checked, stored, executed and stored again.
+// TestOrder checks that every step is checked, stored, executed, and stored again.
 func TestOrder(t *testing.T) {
 	f := newFixture("1", "2")
 	run := f.run(t)
@@ -144,7 +147,7 @@ func TestOrder(t *testing.T) {
 	want := []string{
 		"observe", "check 1", "check 2",
 		"check 1", "store 1 ", "apply 1", "store 1 ",
-		"observe", "check 2", // and again after the cluster has settled
+		"observe", "check 2", // checked once before and once after the cluster settles
 		"observe", "check 2", "store 2 ", "apply 2", "store 2 ",
 		"observe", "store 2 succeeded", "release",
 	}
@@ -156,7 +159,7 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestPlan checks that a dry run reports all steps and refusals, and changes nothing.
+// TestPlan checks that a dry run reports all steps and refusals without changing anything.
 func TestPlan(t *testing.T) {
 	f := newFixture("1", "2", "3")
 	f.runContext.Run.Mode = config.ModePlan
@@ -164,7 +167,8 @@ func TestPlan(t *testing.T) {
 
 	run := f.run(t)
 	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(f.calls, "apply 1") {
-		t.Errorf("%s with %d steps: %v", run.Outcome, len(run.Steps), f.calls)
+		t.Errorf("got %s with %d steps and calls %q, want a refusal with 3 steps, none applied",
+			run.Outcome, len(run.Steps), f.calls)
 	}
 	if v := run.Guards[0]; v.Verdict != VerdictRefuse || v.Reason != "not the second" {
 		t.Errorf("the verdict does not report the refusal: %+v", v)
@@ -173,12 +177,13 @@ func TestPlan(t *testing.T) {
 	f = newFixture("1")
 	f.runContext.Run.Mode = config.ModeApprove
 	if run := f.run(t); run.Outcome != AwaitingApproval || run.ExpiresAt.Sub(run.FinishedAt) != 30*time.Minute {
-		t.Errorf("%s until %s", run.Outcome, run.ExpiresAt)
+		t.Errorf("got %s until %s, want a 30-minute wait for approval", run.Outcome, run.ExpiresAt)
 	}
 }
 
-// TestOutcomes checks the outcome and reason that a run reports for each way in which it can finish.
+// TestOutcomes checks the outcome and reason that a run reports for each way it can finish.
 func TestOutcomes(t *testing.T) {
+	// The message contains control characters, which must not reach the operator's terminal.
 	broken := errors.New("broken\n\x1b[2J")
 	for name, test := range map[string]struct {
 		setup   func(*fixture)
@@ -310,21 +315,30 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// TestMaxWait checks that a run waits for refusals that clear within MaxWait, and otherwise reports when to
-// retry.
+// TestMaxWait checks that a run waits for refusals that clear within MaxWait and otherwise reports when to
+// retry. In every case, one guard refuses for 30 seconds; a second guard returns secondRefusal.
 func TestMaxWait(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		maxWait       time.Duration
 		secondRefusal error
 		outcome       Outcome
 		retry         time.Duration
 	}{
-		{maxWait: time.Minute, outcome: Succeeded},
-		{maxWait: time.Minute, secondRefusal: RefuseFor(50*time.Second, "cooldown"), outcome: Succeeded},
-		{maxWait: time.Minute, secondRefusal: RefuseFor(time.Hour, "cooldown"), outcome: Refused, retry: time.Hour},
-		{maxWait: time.Minute, secondRefusal: Refuse("paused"), outcome: Refused},
-		{maxWait: 10 * time.Second, outcome: Refused, retry: 30 * time.Second},
-		{outcome: Refused, retry: 30 * time.Second},
+		"refusal clears in time": {maxWait: time.Minute, outcome: Succeeded},
+		"both refusals clear in time": {
+			maxWait:       time.Minute,
+			secondRefusal: RefuseFor(50*time.Second, "cooldown"),
+			outcome:       Succeeded,
+		},
+		"second refusal lasts too long": {
+			maxWait:       time.Minute,
+			secondRefusal: RefuseFor(time.Hour, "cooldown"),
+			outcome:       Refused,
+			retry:         time.Hour,
+		},
+		"second refusal is persistent": {maxWait: time.Minute, secondRefusal: Refuse("paused"), outcome: Refused},
+		"MaxWait is too short":         {maxWait: 10 * time.Second, outcome: Refused, retry: 30 * time.Second},
+		"MaxWait is zero":              {outcome: Refused, retry: 30 * time.Second},
 	} {
 		f := newFixture("1")
 		f.runner.MaxWait = test.maxWait
@@ -340,7 +354,8 @@ func TestMaxWait(t *testing.T) {
 		}
 
 		if run := f.run(t); run.Outcome != test.outcome || run.RetryAfter != test.retry {
-			t.Errorf("%+v: %s, %s, retry after %s", test, run.Outcome, run.Reason, run.RetryAfter)
+			t.Errorf("%s: got %s (%s) with retry after %s, want %s with retry after %s",
+				name, run.Outcome, run.Reason, run.RetryAfter, test.outcome, test.retry)
 		}
 	}
 }
@@ -358,6 +373,7 @@ func TestStop(t *testing.T) {
 
 	run := f.runContext.Run
 	if run.Outcome != Interrupted || !run.Interrupted || len(run.Steps) != 1 || !run.Steps[0].Done() {
-		t.Errorf("%s with %d steps: %s", run.Outcome, len(run.Steps), run.Reason)
+		t.Errorf("got %s with %d steps (%s), want an interruption after one completed step",
+			run.Outcome, len(run.Steps), run.Reason)
 	}
 }

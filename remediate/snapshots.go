@@ -11,11 +11,13 @@ import (
 )
 
 const (
-	// verifyTimeout limits the time for listing stores and verifying files before one step.
+	// verifyTimeout limits how long a single step may wait for stores to be listed and files to be verified.
 	verifyTimeout = 10 * time.Minute
-	// maxListingAge is how long a store's listing is reused. Without it, the store would be listed again for
-	// each batch of deleted events.
+	// maxListingAge is how long a store's listing is reused, which avoids listing the store again for each
+	// batch of deleted events.
 	maxListingAge = 30 * time.Second
+	// maxClockSkew is how far in the future a snapshot's timestamp may be.
+	maxClockSkew = time.Minute
 )
 
 // SnapshotTimeLayout is the layout of the UTC timestamp in snapshot file names.
@@ -36,7 +38,7 @@ func (c *RunContext) SnapshotStore() *backup.Store {
 	return nil
 }
 
-// SnapshotName returns the file name for a snapshot that is taken now.
+// SnapshotName returns the file name for a snapshot taken now.
 func (c *RunContext) SnapshotName() string {
 	return c.Name + "-" + c.Now().UTC().Format(SnapshotTimeLayout) + ".db"
 }
@@ -71,8 +73,9 @@ func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	return reason
 }
 
-// whyUnusable explains why a store has no recent, verified snapshot of the cluster, or returns an empty string
-// if it has one. Revisions are checked as well as times, because a copy of an old snapshot has a recent file time.
+// whyUnusable explains why a store has no recent, verified snapshot of the cluster, or returns "" if it does
+// have one. It checks revisions as well as times because a fresh copy of an old snapshot has a recent file
+// time.
 func (c *RunContext) whyUnusable(status backup.StoreStatus) string {
 	maxAge := c.Policy.RequireSnapshot
 	now := c.Now()
@@ -87,14 +90,14 @@ func (c *RunContext) whyUnusable(status backup.StoreStatus) string {
 	}
 
 	snapshot := status.Valid
-	if snapshot.Time.After(now.Add(time.Minute)) {
+	if snapshot.Time.After(now.Add(maxClockSkew)) {
 		return fmt.Sprintf("the timestamp of %s is in the future", snapshot.Name)
 	}
 	if age := now.Sub(snapshot.Comparison.DataTime); age >= maxAge {
 		return fmt.Sprintf("%s is %s old", snapshot.Name, age.Round(time.Second))
 	}
 
-	// Use the revision at which a restored cluster would start. The revision of the newest record can be lower,
+	// Use the revision at which a restored cluster would start. The newest record's revision can be lower
 	// because a compaction may have removed later records.
 	revision := snapshot.Verification.Contents.StartRevision
 	if head := c.Observation.Revision(); revision > head {

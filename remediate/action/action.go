@@ -31,7 +31,7 @@ const (
 // shortRetryDelay is the retry delay for refusals that are expected to clear quickly, such as a missing leader.
 const shortRetryDelay = 5 * time.Second
 
-// Refusals returns the guard names that actions use for their refusals, so that their metrics can be initialized.
+// Refusals returns the guard names that actions use for their refusals. It is used to initialize metrics.
 func Refusals() []string {
 	return []string{remediate.RefusedPlan, refusedKeep, refusedOlderThan, refusedMaxKeys, refusedValues}
 }
@@ -39,7 +39,7 @@ func Refusals() []string {
 // action implements remediate.Action for all policies.
 type action struct {
 	pruner    pruner
-	compacted map[uint64]int64 // by member ID: revision of the last compaction that the member has finished
+	compacted map[uint64]int64 // the revision of each member's last finished compaction, by member ID
 }
 
 // New returns the Action for a single run. The run's policy determines what it plans.
@@ -68,7 +68,8 @@ func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remed
 		a.pruner.startRevision = c.Observation.Revision()
 	}
 
-	// Defragmentation takes one step per member, and pruning one per batch. Other phases take a single step.
+	// Defragmentation takes one step per member, and pruning takes one step per batch. All other phases take a
+	// single step.
 	multiStep := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
 	if !multiStep && c.Run.Did(phase, phase.Action, 0) {
 		return nil, nil
@@ -136,7 +137,7 @@ func memberForReads(c *remediate.RunContext) (etcd.MemberState, error) {
 	return m, nil
 }
 
-// describeSizes describes the measured size of each database, and the quota.
+// describeSizes returns a description of the quota and each database's measured size.
 func describeSizes(o *etcd.Observation) string {
 	var sizes []string
 	for _, m := range o.Reachable() {
@@ -152,16 +153,18 @@ func describeSizes(o *etcd.Observation) string {
 	return strings.Join(sizes, ", ") + "; the quota is " + quota
 }
 
-// observeUntil observes the cluster until condition is true, and returns false if the timeout expires
-// first. It ignores the cancellation of ctx, because the result of a step must be known.
+// observeUntil observes the cluster until condition is true, or returns false if the timeout expires first. It
+// keeps going even if ctx is canceled because the caller must learn the step's result.
 func observeUntil(ctx context.Context, c *remediate.RunContext, timeout time.Duration, condition func() bool) bool {
+	const pollInterval = 250 * time.Millisecond
+
 	deadline := time.Now().Add(timeout)
 	for time.Now().Before(deadline) {
 		c.Observe(context.WithoutCancel(ctx))
 		if condition() {
 			return true
 		}
-		time.Sleep(250 * time.Millisecond)
+		time.Sleep(pollInterval)
 	}
 	return false
 }

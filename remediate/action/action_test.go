@@ -30,9 +30,10 @@ const (
 	keyBytes = 12 << 10 // size of each key in the fake's database
 )
 
-// fakeCluster is an in-memory cluster with the members m1 (the leader), m2 and m3. Each has a database of 100 MiB,
-// all of it in use. Once the fake has keys, the sizes follow the writes, deletes, compactions and
-// defragmentations. It also implements the History, Reservation and State interfaces.
+// fakeCluster is an in-memory cluster with the members m1 (the leader), m2, and m3. Each member starts with a
+// 100 MiB database, all of it in use. Once the cluster has keys, the sizes reflect writes, deletes,
+// compactions, and defragmentations. Besides Live, it implements the History, Reservation, and State
+// interfaces.
 type fakeCluster struct {
 	mu         sync.Mutex
 	members    []etcd.MemberState
@@ -41,12 +42,12 @@ type fakeCluster struct {
 	compacted  int64
 	alarms     []etcd.Alarm
 	keys       map[string]etcd.KeyValue
-	garbage    map[int64]int64 // by revision: bytes that compacting it frees
+	garbage    map[int64]int64 // bytes that a compaction frees, by the revision at which they became garbage
 	samples    []sample
 	lastDelete sample
 	deleted    map[int64][]etcd.KeyValue // by the revision of the delete
 	runs       []*remediate.Run          // newest first
-	writable   time.Time
+	writable   time.Time                 // returned by LastWritable
 	snapshots  []*remediate.Step
 	content    []byte // the snapshot that members send
 	hangingURL string // URL of a member that never sends its snapshot
@@ -59,6 +60,7 @@ type fakeCluster struct {
 	valueReads      []etcd.Span             // spans of the requests that read values
 }
 
+// sample records the cluster's revision at a point in time.
 type sample struct {
 	at       time.Time
 	revision int64
@@ -84,7 +86,7 @@ func (f *fakeCluster) addMember(id uint64) *etcd.MemberState {
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
 		EndpointState: etcd.EndpointState{
 			Endpoint: etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)},
-			ReadTook: time.Duration(id),
+			ReadTook: time.Duration(id), // members with lower IDs respond faster
 			Status:   etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib},
 			Quota:    1000 * mib,
 			List:     &etcd.MemberList{},
@@ -107,6 +109,7 @@ func (f *fakeCluster) memberAt(url string) *etcd.MemberState {
 	return &f.members[slices.IndexFunc(f.members, func(m etcd.MemberState) bool { return m.URL == url })]
 }
 
+// call records a request and returns the error that f.fail specifies for it, if any.
 func (f *fakeCluster) call(format string, args ...any) error {
 	call := fmt.Sprintf(format, args...)
 	if f.beforeCall != nil {
@@ -130,11 +133,12 @@ func (f *fakeCluster) put(key string, value []byte) {
 	if _, ok := f.keys[key]; ok {
 		f.garbage[f.revision] += keyBytes
 	}
-	f.keys[key] = etcd.KeyValue{Key: []byte(key), Value: value, ModRevision: f.revision, Size: keyBytes - 64}
+	const recordOverhead = 64 // leaves room for bbolt's headers within keyBytes
+	f.keys[key] = etcd.KeyValue{Key: []byte(key), Value: value, ModRevision: f.revision, Size: keyBytes - recordOverhead}
 	f.updateSizes()
 }
 
-// updateSizes updates the sizes after a write.
+// updateSizes recomputes the members' database sizes from the keys and the garbage.
 func (f *fakeCluster) updateSizes() {
 	used := int64(len(f.keys)) * keyBytes
 	for _, n := range f.garbage {
@@ -162,7 +166,7 @@ func (f *fakeCluster) putEvent(namespace, name string, changed time.Time) {
 	f.put(prefix+namespace+"/"+name, value)
 }
 
-// putOldEvents writes n events and advances the clock by an hour, so that they are old.
+// putOldEvents writes n events and then ages them by advancing the clock an hour.
 func (f *fakeCluster) putOldEvents(n int) {
 	for i := range n {
 		f.putEvent(fmt.Sprintf("ns-%d", i%3), fmt.Sprintf("web.%06d", i), time.Now())
@@ -237,7 +241,8 @@ func (f *fakeCluster) Compact(_ context.Context, url string, _ uint64, revision 
 	defer f.mu.Unlock()
 	isCompacted := func(at, _ int64) bool { return at <= revision }
 	if f.staleSizes {
-		// Free the space only after updateSizes, so that members report their sizes from before this compaction.
+		// Free the space only after updateSizes so that members report their sizes from before this
+		// compaction.
 		defer maps.DeleteFunc(f.garbage, isCompacted)
 	} else {
 		maps.DeleteFunc(f.garbage, isCompacted)
@@ -311,6 +316,7 @@ func (f *fakeCluster) Range(_ context.Context, _ string, q etcd.RangeRequest) (e
 		f.valueReads = append(f.valueReads, q.Span)
 	}
 
+	// A read at an old revision still sees the keys that were deleted later.
 	keys := maps.Clone(f.keys)
 	for at, deleted := range f.deleted {
 		for _, kv := range deleted {
@@ -376,7 +382,7 @@ func (f *fakeCluster) Acquire(context.Context, *remediate.RunContext, *remediate
 func (f *fakeCluster) Err() error { return nil }
 func (f *fakeCluster) Release()   {}
 
-// Ledger returns the earlier runs, followed by one that wrote the existing snapshots.
+// Ledger returns the earlier runs, followed by a synthetic run that wrote f.snapshots.
 func (f *fakeCluster) Ledger() remediate.Ledger {
 	return remediate.Ledger{Runs: append(slices.Clone(f.runs), &remediate.Run{Cluster: "prod", Steps: f.snapshots})}
 }
@@ -400,7 +406,7 @@ func (f *fakeCluster) runContext(p config.Policy) *remediate.RunContext {
 	}
 }
 
-// execute executes an action with the real runner, and the guards for alarms, sizes and stores.
+// execute runs an action with the real runner and only the corrupt, quota, and store guards.
 func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remediate.Run {
 	t.Helper()
 
@@ -432,6 +438,7 @@ func (f *fakeCluster) run(t *testing.T, p config.Policy) *remediate.Run {
 	return execute(t.Context(), t, f.runContext(p))
 }
 
+// plan performs a dry run and fails the test if the cluster was changed.
 func (f *fakeCluster) plan(t *testing.T, p config.Policy) *remediate.Run {
 	t.Helper()
 	c := f.runContext(p)
@@ -443,6 +450,7 @@ func (f *fakeCluster) plan(t *testing.T, p config.Policy) *remediate.Run {
 	return run
 }
 
+// policy returns the default policy for the named action, with event pruning enabled.
 func policy(name string) config.Policy {
 	p := config.Default[config.Policy]()
 	p.Action = name
@@ -455,6 +463,7 @@ func policy(name string) config.Policy {
 	return p
 }
 
+// wantOutcome checks that the run has the wanted outcome and that its reason contains the given text.
 func wantOutcome(t *testing.T, run *remediate.Run, want remediate.Outcome, reason string) {
 	t.Helper()
 	if run.Outcome != want || !strings.Contains(run.Reason, reason) {

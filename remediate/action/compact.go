@@ -22,7 +22,7 @@ func planCompact(c *remediate.RunContext) *remediate.Plan {
 	return plan
 }
 
-// compactPhase returns a phase that removes the history older than keep, or all history if keep is 0.
+// compactPhase returns a phase that removes history older than keep, or all history if keep is 0.
 func compactPhase(keep time.Duration) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepCompact, Keep: keep}
 	phase.Description = "remove the history before the newest revision"
@@ -34,8 +34,8 @@ func compactPhase(keep time.Duration) remediate.Phase {
 
 // compactSteps returns the step that compacts the cluster, or no step if there is nothing to compact yet.
 func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
-	// Under NOSPACE, it is not an error if no revision is old enough yet. A later phase waits for the
-	// revisions to age.
+	// During a NOSPACE alarm, it is not an error if no revision is old enough yet, because a later phase waits
+	// for the revisions to age.
 	revision, err := compactionLimit(c, phase)
 	if err != nil && !c.Outage {
 		return nil, err
@@ -63,8 +63,9 @@ func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, err
 		return revisionBefore(c, phase.Keep)
 	}
 
-	// A recovery that keeps no history compacts to the revision that watchers were given time to receive.
-	// If that revision is ahead of the cluster, the cluster was restored and must not be compacted.
+	// A recovery that keeps no history compacts to the revision of its last wait step, which watchers have had
+	// time to receive. If that revision is ahead of the cluster, the cluster was restored and must not be
+	// compacted.
 	lastWait := c.Run.Last(remediate.StepWait)
 	if lastWait == nil || lastWait.Revision > c.Observation.Revision() {
 		return 0, nil
@@ -73,7 +74,7 @@ func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, err
 }
 
 // revisionBefore returns the highest revision that is known to be older than age. It returns a refusal if
-// revisions have not been recorded for long enough, or if the cluster has been restored.
+// revisions have not been recorded for long enough or if the cluster has been restored.
 func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	revision, ok := c.History.RevisionAt(c.Now().Add(-age))
 	if !ok {
@@ -96,8 +97,8 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	return revision, nil
 }
 
-// compactedRevision returns the member that it queried and the lowest revision that can still be read. The
-// revision is 1 if the cluster has never been compacted.
+// compactedRevision returns the lowest revision that can still be read, along with the member that reported
+// it. The revision is 1 if the cluster has never been compacted.
 func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.MemberState, int64, error) {
 	m, err := memberForReads(c)
 	if err != nil {
@@ -108,9 +109,10 @@ func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.Membe
 	return m, max(revision, 1), err
 }
 
-// compact sends the same compaction to each healthy voter. A voter responds when it has finished.
+// compact sends the same compaction request to each healthy voter. A voter responds once it has finished
+// compacting.
 func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	// A compaction slows down every member, so mark all of them as under maintenance until it has finished.
+	// A compaction slows down every member, so mark all members as under maintenance until it finishes.
 	for _, m := range c.Observation.Members {
 		defer c.History.Maintain(m.ID)()
 	}
@@ -134,9 +136,9 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 	return nil
 }
 
-// isStillOld reports whether a revision is still old enough to be compacted. That changes if the cluster
-// is restored, because the same revision number then refers to new data. Unlike revisionBefore,
-// isStillOld tolerates samples that are newer than c.Observation, which is normal during a long step.
+// isStillOld reports whether a revision is still old enough to be compacted. The answer can change if the
+// cluster is restored, because the same revision number then refers to new data. Unlike revisionBefore,
+// isStillOld tolerates samples that are newer than c.Observation, which are normal during a long-running step.
 func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) bool {
 	if c.Outage && phase.Keep == 0 {
 		return revision <= c.Observation.Revision()
@@ -146,7 +148,7 @@ func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) 
 	return known && revision <= min(oldRevision, c.Observation.Revision())
 }
 
-// finishCompactionStep returns a step that waits for a member to finish a compaction. It removes no
+// finishCompactionStep returns a step that waits for a member to finish a compaction. The step removes no
 // history, because the cluster has already been compacted to that revision.
 func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
 	s := remediate.MemberStep(remediate.StepWait, m, "wait until %s has finished the compaction to revision %d",
@@ -171,8 +173,8 @@ func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, 
 	return nil
 }
 
-// awaitCompaction waits until a member has finished compacting to the step's revision. That may take
-// minutes, so it keeps waiting as long as the member is responding and has not restarted.
+// awaitCompaction waits until a member has finished compacting to the step's revision. A compaction can take
+// minutes, so a request that times out is repeated as long as the member is responding and has not restarted.
 func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	for {
 		err := c.Live.Compact(ctx, m.URL, m.ID, s.Revision)
@@ -194,7 +196,7 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 	}
 }
 
-// largestInUse returns the largest database size in use among the voters, in bytes.
+// largestInUse returns the largest in-use database size among the voters, in bytes.
 func largestInUse(o *etcd.Observation) (largest int64) {
 	for _, m := range o.Voters() {
 		largest = max(largest, m.Status.DBInUse)

@@ -17,7 +17,7 @@ import (
 
 func TestCompact(t *testing.T) {
 	for name, test := range map[string]struct {
-		old       int64 // revision that was current 10 minutes ago; the newest one is 1000
+		old       int64 // revision that was current 10 minutes ago; the newest revision is 1000
 		compacted int64
 		want      int64 // 0 if there is nothing to do
 	}{
@@ -44,6 +44,7 @@ func TestCompact(t *testing.T) {
 				}
 				wantOutcome(t, run, remediate.Succeeded, "")
 
+				// Each member receives the request twice; see action.compact.
 				var round []string
 				for _, m := range f.members {
 					round = append(round, fmt.Sprintf("compact %s %d", m.URL, test.want))
@@ -54,25 +55,30 @@ func TestCompact(t *testing.T) {
 	}
 }
 
+// TestCompactRefuses checks that nothing is compacted unless the revision is known to be old enough.
 func TestCompactRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()
+		// No revisions have been recorded.
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
 			"keep: revisions have been recorded for 0s, but 10m0s are needed")
 
+		// Revisions have been recorded for only 3 of the required 10 minutes.
 		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(3 * time.Minute)
 		run := f.run(t, policy(config.ActionCompact))
 		wantOutcome(t, run, remediate.Refused, "recorded for 3m0s")
 		if run.RetryAfter != 7*time.Minute+time.Second {
-			t.Errorf("retry after %s", run.RetryAfter)
+			t.Errorf("got a retry after %s, want 7m1s", run.RetryAfter)
 		}
 
+		// The cluster has been restored to an earlier revision.
 		time.Sleep(time.Hour)
 		f.revision = 800
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
 			"the revision decreased from 900 to 800")
 
+		// No member is known.
 		f.editObservation = func(o *etcd.Observation) { o.Members = nil }
 		f.revision = 1000
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "")
@@ -80,7 +86,8 @@ func TestCompactRefuses(t *testing.T) {
 	})
 }
 
-// TestCompactWaits checks that the run waits for a member that keeps compacting after a request has timed out.
+// TestCompactWaits checks that the run waits, up to max_duration, for a member that keeps compacting after a
+// request has timed out.
 func TestCompactWaits(t *testing.T) {
 	for takes, want := range map[time.Duration]remediate.Outcome{
 		5 * time.Minute: remediate.Succeeded,
@@ -109,8 +116,8 @@ func TestCompactWaits(t *testing.T) {
 	}
 }
 
-// TestCompactOutlastsKeep checks that a compaction succeeds if it takes longer than keep, so that revisions
-// written during the step become old.
+// TestCompactOutlastsKeep checks that a compaction succeeds even if it takes longer than keep. In that case,
+// revisions written during the step become old before the step ends.
 func TestCompactOutlastsKeep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()
@@ -136,6 +143,7 @@ func TestCompactRestored(t *testing.T) {
 		f := newFakeCluster()
 		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
+		// The history discards its samples when it detects a restore.
 		f.beforeCall = func(string) { f.samples = nil }
 
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Failed, "the age of revision 900 is unknown")

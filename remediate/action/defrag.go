@@ -40,7 +40,7 @@ func planDefrag(c *remediate.RunContext) *remediate.Plan {
 }
 
 // defragSkipReason explains why a member does not need to be defragmented. It returns an empty string if the
-// member needs it, or is down so that its size is unknown.
+// member does need it, or if the member is down and its size is therefore unknown.
 func defragSkipReason(m etcd.MemberState, limits config.Defrag) string {
 	switch {
 	case !m.Up():
@@ -62,8 +62,8 @@ func describeReclaimable(m etcd.MemberState) string {
 	return fmt.Sprintf("%s of %s reclaimable", display.Size(m.Reclaimable()), display.Size(m.Status.DBSize))
 }
 
-// defragPhase returns a phase that defragments the members. The move_leader setting also applies under NOSPACE,
-// because a leader that is being defragmented does not renew leases but still lets them expire.
+// defragPhase returns a phase that defragments the members. The move_leader setting applies even during a
+// NOSPACE alarm because a leader that is being defragmented stops renewing leases but still lets them expire.
 func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepDefrag}
 	phase.MoveLeader = c.Policy.Defrag.MoveLeader && len(c.Observation.Voters()) > 1
@@ -84,8 +84,8 @@ func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.
 	return phase
 }
 
-// leaderLast moves the leader to the end. The other members stay sorted by ID, so that two remediators
-// choose the same member.
+// leaderLast moves the leader to the end. The other members stay sorted by ID so that two remediators choose
+// the same member.
 func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 	i := slices.IndexFunc(members, isLeader)
 	if i < 0 {
@@ -109,8 +109,8 @@ func (a *action) defragSteps(
 		}
 	}
 
-	// If one member is still full after its defragmentation and deleting events helps, defragment the
-	// other members only after the events have been deleted.
+	// If a member is still full after being defragmented and deleting events would help, postpone
+	// defragmenting the other members until the events have been deleted.
 	defragWasNotEnough := c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0
 	if defragWasNotEnough {
 		if helps, err := a.pruner.canHelp(ctx, c); err != nil || helps {
@@ -142,9 +142,9 @@ func (a *action) memberDefragSteps(
 ) ([]*remediate.Step, error) {
 	var steps []*remediate.Step
 
-	// Make sure that the member has finished compacting. Another client may have started the
-	// compaction, or the member may have been down while this run compacted.
-	everCompacted := compacted > 1
+	// Make sure that the member has finished compacting. Another client may have started the compaction, or
+	// the member may have been down when this run compacted the cluster.
+	everCompacted := compacted > 1 // see compactedRevision
 	if everCompacted && a.compacted[m.ID] != compacted {
 		steps = append(steps, finishCompactionStep(m, compacted))
 	}
@@ -177,7 +177,7 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 		return defragSkipReason(m, c.Policy.Defrag) == ""
 	}
 
-	// The recover_space action only defragments databases that are known to be full.
+	// The recover_space action defragments only databases that are known to be full.
 	if !m.Up() || !isFull(c, m.Status.DBSize) {
 		return false
 	}
@@ -188,12 +188,13 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 		return true
 	}
 
-	// Under NOSPACE, skip a member that would gain nothing or was already defragmented during this alarm.
+	// During a NOSPACE alarm, skip a member that would gain nothing or has already been defragmented since the
+	// alarm was raised.
 	return !defragGainsNothing(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 
-// defragGainsNothing reports whether defragmenting m would free no useful space. All members have the same
-// data, so m is expected to end up as large as a member that was still full after its defragmentation.
+// defragGainsNothing reports whether defragmenting m would free no useful space. All members hold the same
+// data, so if one member was still full after being defragmented, m is expected to end up the same size.
 func defragGainsNothing(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Observation.LowestQuota()
 	expectedSize := stillFullSize(c, compacted)
@@ -201,7 +202,8 @@ func defragGainsNothing(c *remediate.RunContext, m etcd.MemberState, compacted i
 		return false
 	}
 
-	// After a manual run, the operator may disarm the alarm just below the quota, so even a small gain is useful.
+	// After a manual run, the operator may choose to disarm the alarm with the databases just under the quota,
+	// so even a small gain is useful.
 	alreadyMinimal := !c.Run.Manual() && similarSize(m.Status.DBSize, expectedSize)
 	return expectedSize >= quota || alreadyMinimal
 }
@@ -210,8 +212,8 @@ func defragGainsNothing(c *remediate.RunContext, m etcd.MemberState, compacted i
 // even a delete, allocates some pages.
 func similarSize(size, other int64) bool { return max(size-other, other-size) <= other/20 }
 
-// lastDefrag returns the member's last defragmentation during this alarm. It returns nil if there is none,
-// or if the cluster has been compacted or the database size has changed since.
+// lastDefrag returns the member's last defragmentation during the current alarm. It returns nil if there is
+// none or if it is out of date because the cluster has since been compacted or the database has changed size.
 func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *remediate.Step {
 	for _, s := range slices.Backward(c.AlarmSteps()) {
 		if s.Action != remediate.StepDefrag || s.MemberID != etcd.FormatID(m.ID) || !s.Done() {
@@ -226,7 +228,7 @@ func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *r
 	return nil
 }
 
-// moveLeaderStep returns a step that transfers leadership to the healthy voter with the fastest read.
+// moveLeaderStep returns a step that transfers leadership to the healthy voter with the lowest read latency.
 func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.MemberState) (*remediate.Step, error) {
 	alreadyTransferred := slices.ContainsFunc(c.Run.Steps, func(s *remediate.Step) bool {
 		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
@@ -281,7 +283,8 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 		return err
 	}
 
-	// Wait long enough for a second defragmentation of the member, which another client may have queued.
+	// Another client may have queued a second defragmentation of this member, so allow as much time again as
+	// ours took, plus a margin.
 	recoveryTime := 30*time.Second + c.Now().Sub(s.StartedAt)
 	healthy := observeUntil(ctx, c, recoveryTime, func() bool {
 		m, _ = remediate.Target(c.Observation, s)
@@ -304,11 +307,11 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	return nil
 }
 
-// requestDefrag sends the Defragment request and waits for the response. It ignores the cancellation of ctx,
-// because canceling the request does not stop the defragmentation.
+// requestDefrag sends the Defragment request and waits for the response. It keeps waiting even if ctx is
+// canceled, since canceling the request would not stop the defragmentation.
 func requestDefrag(ctx context.Context, c *remediate.RunContext, m etcd.MemberState) error {
-	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but
-	// 100 MB took more than a minute on a very busy one.
+	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but 100 MB
+	// took more than a minute on a very busy disk.
 	const timePerByte = 30 * time.Second / 1e9
 	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*timePerByte
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
@@ -325,7 +328,7 @@ func requestDefrag(ctx context.Context, c *remediate.RunContext, m etcd.MemberSt
 
 	c.Run.StepRejected = !etcd.IsTransient(err)
 
-	// After an error, etcd fails to remove its temporary database, because it closes the database
-	// first and bbolt then no longer reports the file's path.
+	// After an error, etcd fails to remove its temporary database: it closes the database first, and bbolt
+	// does not report the path of a closed database.
 	return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.DisplayName())
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// fragmented returns a cluster with free space in all members. The leader m1 has the most, followed by m3.
+// fragmented returns a cluster in which every member has space to reclaim: 900 MiB on m1 (the leader), 600 MiB
+// on m2, and 800 MiB on m3.
 func fragmented() *fakeCluster {
 	f := newFakeCluster()
 	for i, used := range []int64{100, 400, 200} {
@@ -24,6 +25,8 @@ func fragmented() *fakeCluster {
 	return f
 }
 
+// TestDefrag checks that the followers are defragmented first and that the leader transfers leadership before
+// its own turn.
 func TestDefrag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fragmented()
@@ -48,12 +51,13 @@ func TestDefrag(t *testing.T) {
 			t.Errorf("got reason %q, want %q", got, want)
 		}
 
+		// A second run finds nothing to reclaim.
 		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.NothingToDo,
 			"m1: 0 B of 100 MiB reclaimable, less than min_reclaimable 100MiB (--min-reclaimable); m2: ")
 	})
 }
 
-// TestDefragSkips checks which members are not defragmented.
+// TestDefragSkips checks the conditions under which a member is not defragmented.
 func TestDefragSkips(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit   func(*etcd.MemberState)
@@ -80,7 +84,7 @@ func TestDefragSkips(t *testing.T) {
 			f := newFakeCluster()
 			f.members[1].Status.DBSize = 1000 * mib
 			if run := f.plan(t, policy(config.ActionDefrag)); len(run.Steps) != 1 {
-				t.Fatalf("%d steps before the change: %s", len(run.Steps), run.Reason)
+				t.Fatalf("got %d steps before the edit, want 1: %s", len(run.Steps), run.Reason)
 			}
 
 			test.edit(&f.members[1])
@@ -89,6 +93,8 @@ func TestDefragSkips(t *testing.T) {
 	}
 }
 
+// TestDefragLeader checks the cases in which the leader is defragmented without a leadership transfer and
+// those in which the transfer fails.
 func TestDefragLeader(t *testing.T) {
 	keepLeader := policy(config.ActionDefrag)
 	keepLeader.Defrag.MoveLeader = false
@@ -187,8 +193,9 @@ func TestDefragOfNewLeader(t *testing.T) {
 	})
 }
 
+// TestDefragErrors checks that a failed request stops the run. Each case is keyed by the expected reason.
 func TestDefragErrors(t *testing.T) {
-	for want, test := range map[string]struct {
+	for wantReason, test := range map[string]struct {
 		err     error
 		delay   time.Duration // how long the request takes to fail
 		outcome remediate.Outcome
@@ -206,7 +213,7 @@ func TestDefragErrors(t *testing.T) {
 			f.fail["defragment"] = test.err
 			f.beforeCall = func(string) { time.Sleep(test.delay) }
 
-			wantOutcome(t, f.run(t, policy(config.ActionDefrag)), test.outcome, want)
+			wantOutcome(t, f.run(t, policy(config.ActionDefrag)), test.outcome, wantReason)
 			wantCalls(t, f, "defragment http://m2") // and no other member
 		})
 	}
@@ -228,6 +235,7 @@ func TestDefragInterrupted(t *testing.T) {
 	})
 }
 
+// TestDefragVerify checks how a member's state after its defragmentation determines the run's outcome.
 func TestDefragVerify(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit    func(m *etcd.MemberState, since time.Duration)
@@ -266,11 +274,11 @@ func TestDefragVerify(t *testing.T) {
 				f.members[2].Status.DBSize = 1000 * mib
 				f.members[2].Status.DBInUse = 200 * mib
 
-				var done time.Time
-				f.beforeCall = func(string) { done = time.Now() }
+				var defraggedAt time.Time
+				f.beforeCall = func(string) { defraggedAt = time.Now() }
 				f.editObservation = func(o *etcd.Observation) {
-					if !done.IsZero() {
-						test.edit(&o.Members[2], time.Since(done))
+					if !defraggedAt.IsZero() {
+						test.edit(&o.Members[2], time.Since(defraggedAt))
 					}
 				}
 

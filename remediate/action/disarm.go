@@ -57,8 +57,8 @@ func disarmSteps(c *remediate.RunContext) ([]*remediate.Step, error) {
 	}}, nil
 }
 
-// disarm clears the alarms of a step and checks that the cluster accepts writes. It ignores the cancellation of
-// ctx, so that it does not stop with only some of the alarms cleared.
+// disarm clears the step's alarms and checks that the cluster accepts writes. It ignores the cancellation of
+// ctx to avoid stopping with only some of the alarms cleared.
 func disarm(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	ctx = context.WithoutCancel(ctx)
 

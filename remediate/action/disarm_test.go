@@ -11,6 +11,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
+// TestDisarm checks that all NOSPACE alarms are disarmed, but not while the CORRUPT alarm is raised.
 func TestDisarm(t *testing.T) {
 	f := newFakeCluster()
 	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.NothingToDo, "there is no NOSPACE alarm")
@@ -22,13 +23,15 @@ func TestDisarm(t *testing.T) {
 	}
 	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.Refused, "CORRUPT")
 
-	f.alarms = f.alarms[1:]
+	f.alarms = f.alarms[1:] // clear the CORRUPT alarm
 	wantOutcome(t, f.plan(t, policy(config.ActionDisarm)), remediate.Planned, "1 step")
 	run := f.run(t, policy(config.ActionDisarm))
 	wantOutcome(t, run, remediate.Succeeded, "")
 	wantCalls(t, f, "disarm http://m2 m1", "disarm http://m2 m9", "try_write")
 }
 
+// TestDisarmRefuses checks when disarming is allowed, refused, or fails. Unless a case changes the quota,
+// databases must be smaller than 900 MiB (90% of 1000 MiB).
 func TestDisarmRefuses(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit    func(*fakeCluster)
@@ -125,8 +128,8 @@ func fillAfterPlanning() func(*etcd.Observation) {
 	}
 }
 
-// TestDisarmWithOneKnownQuota checks that a quota applies even if the others are unknown. On k3s and RKE2
-// with etcd 3.5, only the local member's quota is known.
+// TestDisarmWithOneKnownQuota checks that one member's quota is enforced even if the other members' quotas are
+// unknown. On k3s and RKE2 with etcd 3.5, only the local member's quota is known.
 func TestDisarmWithOneKnownQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()

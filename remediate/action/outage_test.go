@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// surplus is the number of events in fullOfEvents that exceed 80% of the quota.
+// surplus is how many events must be deleted to shrink fullOfEvents to 80% of the quota.
 const surplus = 189
 
 // failSecondDelete makes the second delete transaction fail after a delay.
@@ -35,8 +35,8 @@ func (f *fakeCluster) failSecondDelete(after time.Duration, err error) {
 	}
 }
 
-// TestRecoverOldestFirst checks that only the oldest events are deleted and each is counted once, even after
-// a timeout.
+// TestRecoverOldestFirst checks that only the oldest events are deleted and that each is counted only once,
+// even after a timeout.
 func TestRecoverOldestFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fullOfEvents()
@@ -54,12 +54,15 @@ func TestRecoverOldestFirst(t *testing.T) {
 	})
 }
 
+// TestMaxKeysPerAlarm checks that max_keys limits the total number of events deleted during one alarm, across
+// runs.
 func TestMaxKeysPerAlarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fullOfEvents()
 		for i := range f.members {
 			f.members[i].Quota = 15 * mib
 		}
+		// The first run deletes 100 events in one transaction and then fails.
 		f.failSecondDelete(0, errTest)
 		p := policy(config.ActionRecoverSpace)
 		p.PruneEvents.MaxKeys = 200
@@ -68,17 +71,18 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 		p.PruneEvents.MaxKeys = 110
 		wantOutcome(t, f.run(t, p), remediate.Refused, "it allows 10 more events during this alarm")
 
+		// The cluster was writable in between, so this counts as a new alarm.
 		f.writable = time.Now().Add(time.Second)
 		time.Sleep(time.Minute)
 		run := f.run(t, p)
 		wantRecovered(t, f, run)
 		if run.Pruned() != 110 {
-			t.Errorf("deleted %d events during the next alarm", run.Pruned())
+			t.Errorf("deleted %d events during the next alarm, want 110", run.Pruned())
 		}
 	})
 }
 
-// TestRecoverInVain checks that events are kept if deleting them cannot end the alarm, and that no step is
+// TestRecoverInVain checks that events are kept if deleting them cannot end the alarm and that no step is
 // repeated until keys are deleted.
 func TestRecoverInVain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -95,14 +99,16 @@ func TestRecoverInVain(t *testing.T) {
 		run := f.run(t, p)
 		wantCalls(t, f)
 		if run.StalledAt != remediate.Fingerprint(f.Latest()) {
-			t.Errorf("stalled at %q", run.StalledAt)
+			t.Errorf("got StalledAt = %q, want the cluster's current fingerprint", run.StalledAt)
 		}
 
-		// A lease expires. Defragmenting one follower shows that this is not enough.
+		// A lease expires and its key is deleted. Defragmenting one follower shows that too little space was
+		// freed.
 		delete(f.keys, "/registry/secrets/shop/0")
 		f.revision++
 		wantSteps(t, f.run(t, p), "wait compact defrag")
 
+		// An operator deletes half of the keys.
 		for i := range keysToFill / 2 {
 			delete(f.keys, fmt.Sprint("/registry/secrets/shop/", i))
 		}
@@ -147,7 +153,8 @@ func TestAdvice(t *testing.T) {
 }
 
 // TestNoPruningWithoutCompaction checks that no events are deleted if the compaction was skipped. The member
-// with the lowest quota misses an observation, so the cluster briefly seems to need no compaction.
+// with the lowest quota fails to respond to one observation, so the cluster briefly seems to need no
+// compaction.
 func TestNoPruningWithoutCompaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster().withSmallQuota()
@@ -178,14 +185,15 @@ func TestNoPruningWithoutCompaction(t *testing.T) {
 	})
 }
 
+// TestSlowWatchers checks that slow watchers extend the wait before a compaction, up to a limit.
 func TestSlowWatchers(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		slowFor time.Duration
 		want    time.Duration
 	}{
-		{want: 5 * time.Second},
-		{slowFor: 12 * time.Second, want: 12 * time.Second},
-		{slowFor: time.Hour, want: 30 * time.Second},
+		"no slow watchers":        {want: 5 * time.Second},
+		"watchers catch up":       {slowFor: 12 * time.Second, want: 12 * time.Second},
+		"watchers never catch up": {slowFor: time.Hour, want: 30 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := fullOfHistory()
@@ -198,15 +206,19 @@ func TestSlowWatchers(t *testing.T) {
 
 			run := f.run(t, withoutPrune())
 			if waited := run.Last(remediate.StepCompact).StartedAt.Sub(start); waited != test.want {
-				t.Errorf("waited %s, want %s", waited, test.want)
+				t.Errorf("%s: waited %s, want %s", name, waited, test.want)
 			}
-			if gaveUp := test.slowFor > test.want; strings.Contains(run.Reason, "slow watchers") != gaveUp {
-				t.Errorf("slow for %s: %s", test.slowFor, run.Reason)
+
+			warned := strings.Contains(run.Reason, "slow watchers")
+			if wantWarning := test.slowFor > test.want; warned != wantWarning {
+				t.Errorf("%s: got warning = %t, want %t: %s", name, warned, wantWarning, run.Reason)
 			}
 		})
 	}
 }
 
+// TestWaitEndsWithTheAlarm checks that a run stops waiting for revisions to age when another client disarms
+// the alarm.
 func TestWaitEndsWithTheAlarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fullOfHistory()
@@ -228,6 +240,8 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 	})
 }
 
+// TestRecoverNamesForeignValues checks the refusal given when the events prefix is full of values that
+// are not events.
 func TestRecoverNamesForeignValues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster().withSmallQuota()

@@ -25,12 +25,13 @@ const (
 	// pruneTargetRatio is the database size, as a fraction of the quota, at which a recovery stops deleting events.
 	pruneTargetRatio = 0.8
 
-	// maxKeysPerStep limits the keys that one step deletes. The guards check the cluster between steps.
+	// maxKeysPerStep limits how many keys one step deletes. The guards check the cluster between steps.
 	maxKeysPerStep = 20_000
 	// maxPacedTxnKeys limits the keys per transaction when deletes are rate limited. It is low because a
 	// transaction blocks other writers.
 	maxPacedTxnKeys = 25
-	// maxUnpacedTxnKeys is the limit without rate limiting. etcd allows 128 operations by default (--max-txn-ops).
+	// maxUnpacedTxnKeys limits the keys per transaction when deletes are not rate limited. By default, etcd
+	// allows 128 operations per transaction (--max-txn-ops).
 	maxUnpacedTxnKeys = 100
 
 	// maxBatchAge is how long a batch may be used after it was read. The limit is short enough that the
@@ -38,17 +39,17 @@ const (
 	maxBatchAge = 10 * time.Second
 )
 
-// pruner deletes Kubernetes events for one run. A key is deleted only if events.Filter allows it and
-// its mod revision is still the one that was read.
+// pruner deletes Kubernetes events for one run. A key is deleted only if events.Filter allows it and its mod
+// revision has not changed since the key was read.
 type pruner struct {
 	position *position // end of the last deleted batch; nil until events have been selected
-	batch    *batch    // keys that have been read but not deleted yet
+	batch    *batch    // keys that have been read but not yet deleted
 	lastKey  string    // last key of the last successful transaction
 
 	startRevision int64 // the newest revision when the run began
 
 	cannotHelp bool               // deleting events cannot end the alarm
-	refusal    *remediate.Blocked // names the setting that is responsible for cannotHelp, if any
+	refusal    *remediate.Blocked // names the setting, if any, that caused cannotHelp
 }
 
 // position records how far the selected events have been read.
@@ -68,9 +69,9 @@ type batch struct {
 	readAt time.Time
 
 	classes         map[events.Class]int // number of examined keys in each class
-	causes          map[string]int       // number of events with the same reason, reporter and namespace
+	causes          map[string]int       // number of events for each combination of reason, reporter, and namespace
 	notEventExample string               // an example of a key that is not an event
-	hasUndated      bool                 // an event has no readable time, and its revision is not known to be old
+	hasUndated      bool                 // some event has no readable timestamp and no revision known to be old
 }
 
 func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
@@ -95,8 +96,8 @@ func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 	return plan, nil
 }
 
-// prunePhase finds and counts the events, and returns the phase that deletes them. If there are too few
-// events to be worth deleting, it returns the reason in whyNot instead.
+// prunePhase finds and counts the events and returns the phase that deletes them. If there are too few events
+// to be worth deleting, it returns the reason in whyNot instead.
 func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.Phase, whyNot string, err error) {
 	m, err := memberForReads(c)
 	if err != nil {
@@ -126,8 +127,8 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	return newPrunePhase(c, prefix, count), "", nil
 }
 
-// checkPruneThresholds returns an explanation if the count keys below prefix reach neither min_keys nor
-// min_quota_share, and an empty string otherwise.
+// checkPruneThresholds returns an explanation if the keys under prefix reach neither min_keys nor
+// min_quota_share, and an empty string otherwise. count is the number of those keys.
 func checkPruneThresholds(
 	ctx context.Context,
 	c *remediate.RunContext,
@@ -147,19 +148,21 @@ func checkPruneThresholds(
 	}
 
 	quota := c.Observation.LowestQuota()
-	if quota != 0 && float64(size) >= policy.MinQuotaShare*float64(quota) {
+	reachesQuotaShare := quota != 0 && float64(size) >= policy.MinQuotaShare*float64(quota)
+	if reachesQuotaShare {
 		return "", nil
 	}
 	return fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
 		count, prefix, display.Size(size), policy.MinKeys, policy.MinQuotaShare), nil
 }
 
-// newPrunePhase returns a phase that deletes up to count events below prefix, within the policy's limits.
+// newPrunePhase returns a phase that deletes up to count events under prefix, within the policy's limits.
 func newPrunePhase(c *remediate.RunContext, prefix string, count int64) remediate.Phase {
 	policy := c.Policy.PruneEvents
 	phase := remediate.Phase{Action: remediate.StepPrune, Prefix: prefix, MaxKeys: min(count, int64(policy.MaxKeys))}
 
-	// Under NOSPACE, the default age limit does not apply, because it could prolong the outage.
+	// The default age limit could prolong an outage, so only an explicit older_than applies during a NOSPACE
+	// alarm.
 	if !c.Outage || c.Policy.Explicit.OlderThan {
 		phase.OlderThan = policy.OlderThan
 	}
@@ -178,8 +181,8 @@ func describeAge(phase remediate.Phase) string {
 	return "older than " + phase.OlderThan.String()
 }
 
-// countEvents counts the keys below a prefix. One large request would delay writers, so it scans in small
-// requests, except under NOSPACE, when etcd rejects writes anyway.
+// countEvents counts the keys under a prefix. One large request would delay writers, so it normally uses many
+// small requests. During a NOSPACE alarm, etcd rejects writes anyway, so it uses a single request.
 func countEvents(ctx context.Context, c *remediate.RunContext, api keyspace.API, prefix string) (int64, error) {
 	if c.Outage {
 		return countKeys(ctx, api, prefix, 0)
@@ -189,6 +192,7 @@ func countEvents(ctx context.Context, c *remediate.RunContext, api keyspace.API,
 	return result.Keys, err
 }
 
+// countKeys counts the keys under a prefix in a single request. A revision of 0 means the newest revision.
 func countKeys(ctx context.Context, api keyspace.API, prefix string, revision int64) (int64, error) {
 	request := etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Revision: revision, CountOnly: true}
 	response, err := api.Range(ctx, request)
@@ -202,8 +206,8 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 		return filter, nil
 	}
 
-	// If no revision is known to be old enough yet, events can still be dated by their timestamps.
-	// That requires a first sample, which must not be from before a restore.
+	// If no revision is known to be old enough yet, events can still be dated by their timestamps. Doing so
+	// requires a first revision sample that does not predate a restore.
 	oldRevision, ageErr := revisionBefore(c, phase.OlderThan)
 	_, firstRevision, sampled := c.History.FirstSample()
 	restored := firstRevision > c.Observation.Revision()
@@ -217,8 +221,9 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 	return filter, nil
 }
 
-// canHelp reports whether deleting events can shrink a full database (remediate.IfEventsHelp). Under NOSPACE,
-// the deletion must free enough space to end the alarm, and the first call also selects the events to delete.
+// canHelp reports whether deleting events can shrink a full database (remediate.IfEventsHelp). During a
+// NOSPACE alarm, the deletion must free enough space to end the alarm, and the first call also selects the
+// events to delete.
 func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
 	if !planned {
@@ -242,8 +247,9 @@ func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, er
 	return !p.cannotHelp, nil
 }
 
-// selectOldest selects as many events as a recovery needs, or none if deleting them cannot end the alarm.
-// It reads at the compacted revision, so that a repeated run or a second remediator selects the same events.
+// selectOldest selects as many of the oldest events as a recovery needs to delete, or none if deleting events
+// cannot end the alarm. It reads at the compacted revision so that a repeated run or a second remediator
+// selects the same events.
 func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) error {
 	m, compacted, err := compactedRevision(ctx, c)
 	if err != nil {
@@ -255,8 +261,8 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		return nil
 	}
 
-	// Never delete events before a compaction has been tried. The run may have skipped it because the
-	// cluster did not look full at that moment.
+	// Never delete events before a compaction has been tried. The run may have skipped the compaction because
+	// the cluster did not look full at the time.
 	if compacted < p.startRevision {
 		return refuse(remediate.RefusedPlan, 0,
 			"revision %d was not compacted, so deleting events may be unnecessary; the recovery has to start again",
@@ -295,8 +301,8 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	return nil
 }
 
-// surveyKeys surveys all keys at a revision in a database of the given size. It reads the events first, and
-// returns nil without reading the other keys if even deleting all events would leave the database full.
+// surveyKeys surveys all keys at a revision in a database of the given size. It reads the events first. If
+// even deleting all events would leave the database full, it returns nil without reading the other keys.
 func surveyKeys(
 	ctx context.Context,
 	c *remediate.RunContext,
@@ -318,9 +324,9 @@ func surveyKeys(
 	return survey, nil
 }
 
-// explainShortfall returns a refusal that names the restriction that protects the events whose deletion would
-// end the alarm. It returns nil if no restriction is responsible. endsAlarm reports whether an estimated
-// database size is small enough.
+// explainShortfall finds the restriction that prevents the run from deleting enough events to end the alarm
+// and returns a refusal that names it. It returns nil if no restriction is responsible. endsAlarm reports
+// whether an estimated database size is small enough.
 func explainShortfall(
 	survey *events.Survey,
 	phase remediate.Phase,
@@ -358,7 +364,7 @@ func explainShortfall(
 	return &remediate.Blocked{Guard: guard, Reason: reason}
 }
 
-// prunedDuringAlarm returns how many events this run and earlier ones have deleted during the current alarm.
+// prunedDuringAlarm returns how many events this run and earlier runs have deleted during the current alarm.
 func prunedDuringAlarm(c *remediate.RunContext) (keys int64) {
 	for _, s := range c.AlarmSteps() {
 		if s.Action == remediate.StepPrune {
@@ -399,8 +405,9 @@ func addKeys(
 	return nil
 }
 
-// checkNoMassDelete refuses if many keys outside prefix have been deleted since the compaction, because another
-// compaction may then be enough. It tolerates 5% or 10 keys, since some disappear when their leases expire.
+// checkNoMassDelete returns a refusal if many keys outside prefix have been deleted since the compaction, in
+// which case another compaction may free enough space. Some keys disappear when their leases expire, so it
+// tolerates a loss of 5% or 10 keys, whichever is more.
 func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, compacted int64) error {
 	countOthers := func(revision int64) (int64, error) {
 		total, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
@@ -429,7 +436,7 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 	return nil
 }
 
-// refuseIfCompacted turns etcd.ErrCompacted into a refusal, and returns other errors unchanged.
+// refuseIfCompacted turns etcd.ErrCompacted into a refusal and returns other errors unchanged.
 func refuseIfCompacted(err error) error {
 	if errors.Is(err, etcd.ErrCompacted) {
 		return refuse(remediate.RefusedPlan, 0,
@@ -445,7 +452,8 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 		return nil, err
 	}
 
-	// Under NOSPACE, canHelp has already selected events. Otherwise, select all events that are old enough.
+	// During a NOSPACE alarm, canHelp has already selected the events. Otherwise, select all events that are
+	// old enough.
 	if p.position == nil {
 		p.position = &position{
 			cursor:    events.NewCursor(phase.Prefix, 0),
@@ -460,8 +468,8 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 			return nil, refuseIfCompacted(err)
 		}
 
-		// Skip the keys that a failed step has already deleted. A recovery reads at an old revision,
-		// which still contains them.
+		// Skip any keys that a failed step has already deleted. A recovery still sees those keys because it
+		// reads at an old revision.
 		p.batch.keys = slices.DeleteFunc(p.batch.keys, func(kv etcd.KeyValue) bool {
 			return string(kv.Key) <= p.lastKey
 		})
@@ -473,14 +481,14 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 	return []*remediate.Step{p.batch.step(m, phase)}, nil
 }
 
-// explainEmpty returns a refusal if a batch is empty because the age or the content of the events is
-// unknown. It returns nil if the run has already deleted events, or if there are none to delete.
+// explainEmpty returns a refusal if the batch is empty because the events' age or content is unknown. It
+// returns nil if the run has already deleted events or if there are none to delete.
 func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) error {
 	if c.Run.Last(remediate.StepPrune) != nil {
 		return nil
 	}
 
-	// Events without a timestamp can only be dated by their revision.
+	// Events without a timestamp can be dated only by their revision.
 	if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.hasUndated {
 		return err
 	}
@@ -540,7 +548,7 @@ func readBatch(
 			return nil, err
 		}
 
-		// Writers had to wait for the request, so give them time to catch up.
+		// The request blocked writers, so pause for half its duration to let them catch up.
 		if !c.Outage {
 			if err := timeutil.Sleep(ctx, time.Since(start)/2); err != nil {
 				return nil, err
@@ -558,7 +566,7 @@ func readBatch(
 	return b, nil
 }
 
-// add classifies a key, and adds it to the batch if it may be deleted.
+// add classifies a key and adds it to the batch if it may be deleted.
 func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	class, event := filter.Classify(kv)
 	b.classes[class]++
@@ -581,7 +589,7 @@ func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	}
 }
 
-// describeCause describes an event by its reason, reporter and namespace, omitting empty fields.
+// describeCause describes an event by its reason, reporter, and namespace, omitting empty fields.
 func describeCause(event kubernetes.Event) string {
 	cause := fmt.Sprintf("in namespace %.50q", event.Namespace)
 	if event.Component != "" {
@@ -593,8 +601,8 @@ func describeCause(event kubernetes.Event) string {
 	return cause
 }
 
-// apply deletes the batch in small transactions. It pauses between them, except under NOSPACE, where it only
-// pauses if keys_per_second is set explicitly.
+// apply deletes the batch in small transactions and pauses between them. During a NOSPACE alarm, it pauses
+// only if keys_per_second is set explicitly.
 func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	b := p.batch
 	perSecond := max(c.Policy.PruneEvents.KeysPerSecond, 1)
@@ -638,8 +646,8 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 	return nil
 }
 
-// pauseAfterTxn returns how long to pause after a transaction in order to stay below keysPerSecond. A transaction
-// blocks other writers, so the pause is never shorter than the transaction.
+// pauseAfterTxn returns how long to pause after a transaction to stay within keysPerSecond. A transaction
+// blocks other writers, so the pause always lasts at least as long as the transaction took.
 func pauseAfterTxn(keys, keysPerSecond int, took time.Duration) time.Duration {
 	allotted := time.Duration(keys) * time.Second / time.Duration(keysPerSecond)
 	return max(took, allotted-took)

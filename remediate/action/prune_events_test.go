@@ -21,6 +21,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
+// pod returns a Pod as the API server stores it in etcd.
 func pod(t *testing.T) []byte {
 	t.Helper()
 	raw, err := (&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}).Marshal()
@@ -34,6 +35,7 @@ func pod(t *testing.T) []byte {
 	return value
 }
 
+// wantKeys checks that exactly the given keys remain in the cluster.
 func wantKeys(t *testing.T, f *fakeCluster, want ...string) {
 	t.Helper()
 	slices.Sort(want)
@@ -42,25 +44,33 @@ func wantKeys(t *testing.T, f *fakeCluster, want ...string) {
 	}
 }
 
-// TestPrune checks that only old events below the prefix are deleted.
+// TestPrune checks that only old events under the prefix are deleted.
 func TestPrune(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()
+		const (
+			encryptedKey = prefix + "ns-1/web.000301-encrypted"
+			secretKey    = prefix + "ns-1/web.000601-secret"
+			renamedKey   = prefix + "ns-2/web.000902-renamed"
+		)
 		keptKeys := []string{
 			"/registry/pods/shop/web", "/registry/event", "/registry/eventsfoo/a/b", "/registry/events0",
-			prefix + "ns-1/web.000301-pod", prefix + "ns-1/web.000601-encrypted", prefix + "ns-2/web.000902-renamed",
+			encryptedKey, secretKey, renamedKey,
 		}
+
+		// Cycle through values that are not events. encryptedKey and secretKey get the values they are named for.
 		values := [][]byte{pod(t), []byte("k8s:enc:x"), []byte(`{"kind":"Secret"}`)}
 		for i, key := range keptKeys {
 			f.put(key, values[i%len(values)])
 		}
 
+		// Overwrite renamedKey with an event whose name does not match the key.
 		f.putEvent("ns-2", "web", time.Time{})
-		f.put(keptKeys[6], f.keys[prefix+"ns-2/web"].Value) // an event with another name
+		f.put(renamedKey, f.keys[prefix+"ns-2/web"].Value)
 		delete(f.keys, prefix+"ns-2/web")
 
 		f.putOldEvents(1500)
-		// The timestamp in this event does not count, because its revision is new.
+		// This event's old timestamp is ignored because its revision is new.
 		f.putEvent("ns-0", "new", time.Now().Add(-2*time.Hour))
 		keptKeys = append(keptKeys, prefix+"ns-0/new")
 
@@ -73,7 +83,7 @@ func TestPrune(t *testing.T) {
 		}
 
 		run = f.run(t, policy(config.ActionPruneEvents))
-		wantOutcome(t, run, remediate.Succeeded, "1 step done; kept keys that are not events: 2, such as "+keptKeys[5])
+		wantOutcome(t, run, remediate.Succeeded, "1 step done; kept keys that are not events: 2, such as "+secretKey)
 		wantKeys(t, f, keptKeys...)
 		if run.Pruned() != 1500 || run.Steps[0].Revision != f.revision {
 			t.Errorf("pruned %d keys up to revision %d of %d", run.Pruned(), run.Steps[0].Revision, f.revision)
@@ -85,23 +95,25 @@ func TestPrune(t *testing.T) {
 		}
 
 		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Refused, "encrypted at rest")
-		delete(f.keys, prefix+"ns-1/web.000301-pod") // the encrypted value
+		delete(f.keys, encryptedKey)
 		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.NothingToDo,
 			"no key below /registry/events/ is known to be an event older than 30m")
 	})
 }
 
-// TestPruneAfterStart checks that keys that have not changed since the remediator started are dated by the
-// event's timestamps, and that all other keys count as young.
+// TestPruneAfterStart checks that events that have not changed since the remediator started are dated by their
+// own timestamps and that all other events count as young.
 func TestPruneAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()
 		f.putEvent("shop", "old", time.Now().Add(-time.Hour))
 		f.putEvent("shop", "recent", time.Now().Add(-time.Minute))
-		// Kubernetes stores whole seconds.
+		// Kubernetes truncates timestamps to whole seconds, which makes this event appear just over 30 minutes
+		// old by the time of the run.
 		f.putEvent("shop", "truncated", time.Now().Add(-29*time.Minute+800*time.Millisecond))
 		f.putEvent("shop", "timeless", time.Time{})
 
+		// The remediator starts now, so it has no samples from before the last write.
 		f.samples = f.samples[3:]
 		time.Sleep(time.Minute + 700*time.Millisecond)
 		f.putEvent("shop", "later", time.Now().Add(-time.Hour))
@@ -160,8 +172,10 @@ func (f *fakeCluster) encrypt() {
 	}
 }
 
+// TestPruneRefuses checks that nothing is deleted if the events' age or content is unknown. Each case is keyed
+// by the expected reason.
 func TestPruneRefuses(t *testing.T) {
-	for want, edit := range map[string]func(*fakeCluster){
+	for wantReason, edit := range map[string]func(*fakeCluster){
 		"keep: revisions have been recorded for 0s": func(f *fakeCluster) { f.samples = nil },
 		"keep: the revision decreased": func(f *fakeCluster) {
 			f.samples = []sample{{at: time.Time{}, revision: 9999}}
@@ -173,14 +187,14 @@ func TestPruneRefuses(t *testing.T) {
 			f.putOldEvents(30)
 			edit(f)
 
-			wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Refused, want)
+			wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Refused, wantReason)
 			wantCalls(t, f)
 		})
 	}
 }
 
-// TestPruneEncrypted checks that encrypted values are deleted by the age of their revision, but only if the
-// policy accepts that and the prefix can hold nothing but events.
+// TestPruneEncrypted checks that encrypted values are deleted based on the age of their revisions, but only if
+// the policy allows it and the prefix can hold nothing but events.
 func TestPruneEncrypted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()
@@ -201,6 +215,7 @@ func TestPruneEncrypted(t *testing.T) {
 		started.samples = []sample{{at: time.Now(), revision: started.revision}}
 		wantOutcome(t, started.run(t, p), remediate.Refused, "keep: revisions have been recorded for 0s")
 
+		// This prefix holds the secrets of a namespace named "events".
 		time.Sleep(time.Hour)
 		p.PruneEvents.Prefix = "/registry/secrets/events/"
 		wantOutcome(t, f.run(t, p), remediate.Refused, "values: ")
@@ -221,14 +236,15 @@ func TestPruneInterrupted(t *testing.T) {
 
 		run := execute(ctx, t, f.runContext(policy(config.ActionPruneEvents)))
 		wantOutcome(t, run, remediate.Interrupted, "")
+		// The run was canceled during the third transaction, and each transaction deletes 25 keys.
 		if run.Pruned() != 75 || len(f.keys) != 925 || run.Steps[0].Revision != f.revision {
-			t.Errorf("pruned %d, left %d, %+v", run.Pruned(), len(f.keys), run.Steps[0])
+			t.Errorf("pruned %d keys and left %d, want 75 and 925; step: %+v", run.Pruned(), len(f.keys), run.Steps[0])
 		}
 	})
 }
 
-// TestPrunePages checks that every key is read, including keys that start with another key, and that few
-// requests make etcd walk many keys.
+// TestPrunePages checks that every key is read, even if another key is a prefix of it, and that at most one
+// request makes etcd walk more than 20,000 keys.
 func TestPrunePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster()
@@ -252,15 +268,15 @@ func TestPrunePages(t *testing.T) {
 		wantOutcome(t, f.run(t, p), remediate.Succeeded, "2 steps")
 		wantKeys(t, f, "/registry/namespaces/ns-0", "/registry/namespaces/ns-1")
 
-		long := 0
+		longWalks := 0
 		for _, span := range f.valueReads {
 			from, _ := slices.BinarySearch(keys, string(span.From))
 			if to, _ := slices.BinarySearch(keys, string(span.To)); to-from > 20_000 {
-				long++
+				longWalks++
 			}
 		}
-		if long > 1 {
-			t.Errorf("%d of %d requests walk more than 20,000 keys", long, len(f.valueReads))
+		if longWalks > 1 {
+			t.Errorf("%d of %d requests walk more than 20,000 keys", longWalks, len(f.valueReads))
 		}
 	})
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// planRecoverSpace plans to end the NOSPACE alarm, or to prevent it.
+// planRecoverSpace returns a plan to end the NOSPACE alarm or, if there is no alarm yet, to prevent it.
 func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	if c.Outage {
 		return planRecovery(ctx, c)
@@ -28,7 +28,7 @@ func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.
 	return planPrevention(ctx, c)
 }
 
-// planRecovery plans to end the NOSPACE alarm with the procedure in docs/runbooks/EtcdAlarmNoSpace.md.
+// planRecovery returns a plan to end the NOSPACE alarm, following docs/runbooks/EtcdAlarmNoSpace.md.
 func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Observation)}
 	if !isAnyFull(c) {
@@ -36,8 +36,8 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 		return plan, nil
 	}
 
-	// If the policy keeps history, the run has to wait for recent revisions to age. Before waiting, free
-	// the space that older revisions take up, because that may be enough.
+	// If the policy keeps history, the run has to wait for recent revisions to age. Freeing the space taken up
+	// by older revisions may be enough, so try that before waiting.
 	var keep time.Duration
 	if c.Policy.Explicit.Keep {
 		keep = c.Policy.Compact.Keep
@@ -55,8 +55,8 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 	return plan, nil
 }
 
-// planPrevention plans to free space before the NOSPACE alarm is raised. Since there is no outage yet,
-// the run is guarded and paced like routine maintenance.
+// planPrevention returns a plan to free space before the NOSPACE alarm is raised. Since there is no outage
+// yet, the run is guarded and paced like routine maintenance.
 func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{
 		Summary: fmt.Sprintf("there is no NOSPACE alarm: %s, and a database counts as full at %.0f%% of the quota (min_quota_used)",
@@ -66,7 +66,8 @@ func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Pl
 		return plan, nil
 	}
 
-	// A compaction has to wait until the age of revisions is known. Skip it if defragmenting alone is enough.
+	// A compaction has to wait until the ages of revisions are known. If they are not known yet and
+	// defragmenting alone is enough, skip the compaction.
 	_, agesKnown := c.History.RevisionAt(c.Now().Add(-c.Policy.Compact.Keep))
 	defragIsEnough := !isFull(c, largestInUse(c.Observation))
 	if !agesKnown && defragIsEnough {
@@ -79,8 +80,8 @@ func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Pl
 	return plan, addPruning(ctx, c, plan, c.Policy.Compact.Keep)
 }
 
-// addPruning adds the phases that delete events as a last resort, if the policy allows that and there are
-// events.
+// addPruning adds the phases that delete events as a last resort, provided that the policy allows pruning and
+// there are events to delete.
 func addPruning(ctx context.Context, c *remediate.RunContext, plan *remediate.Plan, keep time.Duration) error {
 	if c.Policy.PruneEvents == nil {
 		return nil
@@ -100,12 +101,12 @@ func addPruning(ctx context.Context, c *remediate.RunContext, plan *remediate.Pl
 	return nil
 }
 
-// reclaimPhases returns the phases that free the space of all overwritten and deleted keys.
+// reclaimPhases returns the phases that free the space held by overwritten and deleted keys.
 func reclaimPhases(c *remediate.RunContext, keep time.Duration) []remediate.Phase {
 	return []remediate.Phase{waitPhase(keep), compactPhase(keep), defragPhase(c, c.Observation.Voters())}
 }
 
-// when sets the condition of the phases and adds it to their descriptions.
+// when sets a condition on each phase and prefixes the phase's description with it.
 func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.Phase {
 	descriptions := map[remediate.Condition]string{
 		remediate.IfFull:       "if still full",
@@ -121,8 +122,8 @@ func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.
 	return phases
 }
 
-// isNeeded evaluates the condition of a phase. It treats IfFragmented like IfFull, because needsDefrag checks
-// the fragmentation of each member later.
+// isNeeded evaluates a phase's condition. It treats IfFragmented like IfFull because needsDefrag checks each
+// member's fragmentation later.
 func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, condition remediate.Condition) (bool, error) {
 	if condition == remediate.Always {
 		return true, nil
@@ -147,8 +148,9 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	}
 }
 
-// isFull reports whether a database of the given size is too large to disarm the NOSPACE alarm or, if there is
-// no alarm, has reached min_quota_used. If the quota is unknown, a database counts as full only under NOSPACE.
+// isFull reports whether a database of the given size counts as full. During a NOSPACE alarm, that means too
+// large to disarm the alarm; otherwise, it means at or above min_quota_used. If the quota is unknown, every
+// database counts as full during an alarm, and none does otherwise.
 func isFull(c *remediate.RunContext, bytes int64) bool {
 	quota := float64(c.Observation.LowestQuota())
 	if c.Outage {
@@ -157,8 +159,8 @@ func isFull(c *remediate.RunContext, bytes int64) bool {
 	return quota > 0 && float64(bytes) >= c.Policy.MinQuotaUsed*quota
 }
 
-// isAnyFull reports whether any voter's database is too large. Under NOSPACE, a member that is being
-// defragmented counts as full, because it does not report its size.
+// isAnyFull reports whether any voter's database is full. During a NOSPACE alarm, a member that is being
+// defragmented counts as full because it does not report its size.
 func isAnyFull(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Observation.Voters(), func(m etcd.MemberState) bool {
 		if !m.Up() {
@@ -173,10 +175,10 @@ func isAnyDefragmenting(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Observation.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
 }
 
-// stillFullSize returns the size of a database that is still full although it was defragmented after the
-// given compaction, or 0 if there is none. All members have the same data, so such a database proves that
-// compaction and defragmentation are not enough. The size in use cannot prove that, because it includes
-// pages that are almost empty.
+// stillFullSize returns the size of a database that is still full even though it was defragmented after the
+// given compaction, or 0 if there is none. All members hold the same data, so one such database proves that
+// compaction and defragmentation are not enough. The in-use size is no proof, because it includes pages that
+// are almost empty.
 func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
 	for _, m := range c.Observation.HealthyVoters() {
 		if s := lastDefrag(c, m, compacted); s != nil && isFull(c, s.AfterBytes) {
@@ -200,7 +202,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	}
 	size := stillFullSize(c, compacted)
 	if size == 0 {
-		return nil // the quota guard refuses to disarm, and reports which member is full
+		return nil // the quota guard will refuse to disarm and report which member is full
 	}
 
 	usage, err := keyspace.Largest(ctx, c.Keys(m.URL), size)
@@ -228,12 +230,13 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	return errors.New(strings.Join(sentences, " "))
 }
 
-// allBelowQuota reports whether the database of every reachable member is smaller than the lowest quota.
+// allBelowQuota reports whether every reachable member's database is smaller than the lowest quota.
 func allBelowQuota(o *etcd.Observation) bool {
 	return !slices.ContainsFunc(o.Reachable(), func(m etcd.MemberState) bool { return m.Status.DBSize >= o.LowestQuota() })
 }
 
-// describeLowestQuota formats the lowest quota. If the quotas differ, it also names the members that have it.
+// describeLowestQuota formats the lowest quota. If the members' quotas differ, it also names the members with
+// the lowest quota.
 func describeLowestQuota(o *etcd.Observation) string {
 	var lowest []string
 	for _, m := range o.Reachable() {
@@ -248,7 +251,7 @@ func describeLowestQuota(o *etcd.Observation) string {
 	return display.Size(o.LowestQuota()) + " on " + english.WordSeries(lowest, "and")
 }
 
-// describePruning returns sentences that state whether an unsuccessful recovery deleted any events.
+// describePruning tells the operator whether an unsuccessful recovery deleted any events.
 func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, planned := plannedPruning(c)
 
@@ -270,7 +273,7 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	}
 }
 
-// describeNextStep returns sentences that tell the operator how to shrink a database that is full of live keys.
+// describeNextStep tells the operator how to shrink a database that is full of live keys.
 func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, _ := plannedPruning(c)
 	hasUnplannedEvents := usage.Resource == "events" && usage.Prefix != phase.Prefix
@@ -288,7 +291,7 @@ func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 	return advice + " The recovery then continues automatically."
 }
 
-// pruneCommand returns the command for a recovery that deletes the events below prefix.
+// pruneCommand returns the command for a recovery that deletes the events under prefix.
 func pruneCommand(policy config.Policy, prefix string) string {
 	const command = "etcd_remediator run recover_space --prune-events"
 
@@ -319,7 +322,7 @@ func deleteCommand(usage keyspace.Usage) string {
 	return "kubectl delete"
 }
 
-// plannedPruning returns the phase of the plan that deletes events, if there is one.
+// plannedPruning returns the planned phase that deletes events, if there is one.
 func plannedPruning(c *remediate.RunContext) (remediate.Phase, bool) {
 	for _, phase := range c.Run.Plan.Phases {
 		if phase.Action == remediate.StepPrune {
@@ -332,7 +335,7 @@ func plannedPruning(c *remediate.RunContext) (remediate.Phase, bool) {
 // plainWord matches text that needs no quoting in a shell.
 var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
 
-// shellQuote quotes text if necessary, so that it is safe in a command that an operator pastes into a shell.
+// shellQuote quotes text, if necessary, for safe use in a command that an operator will paste into a shell.
 func shellQuote(text string) string {
 	if plainWord.MatchString(text) {
 		return text

@@ -35,12 +35,15 @@ func fullOfEvents() *fakeCluster {
 	return f
 }
 
+// withoutPrune returns a recover_space policy that does not allow deleting events.
 func withoutPrune() config.Policy {
 	p := policy(config.ActionRecoverSpace)
 	p.PruneEvents = nil
 	return p
 }
 
+// wantRecovered checks that the run succeeded, compacted past its last delete, cleared all alarms, and ended
+// with a test write.
 func wantRecovered(t *testing.T, f *fakeCluster, run *remediate.Run) {
 	t.Helper()
 	wantOutcome(t, run, remediate.Succeeded, "")
@@ -48,10 +51,11 @@ func wantRecovered(t *testing.T, f *fakeCluster, run *remediate.Run) {
 		t.Errorf("compacted to revision %d, but the last delete is at %d", f.compacted, f.lastDelete.revision)
 	}
 	if len(f.alarms) > 0 || f.calls[len(f.calls)-1] != "try_write" {
-		t.Errorf("alarms %v, calls %q", f.alarms, f.calls)
+		t.Errorf("got alarms %v and calls %q, want no alarms and a final try_write", f.alarms, f.calls)
 	}
 }
 
+// TestRecover checks which steps a recovery takes, depending on what is filling the database.
 func TestRecover(t *testing.T) {
 	for name, test := range map[string]struct {
 		cluster func() *fakeCluster
@@ -151,15 +155,16 @@ func TestRecover(t *testing.T) {
 	}
 }
 
-// TestPlanCountsPhases checks that a dry run counts phases, because the number of steps depends on what the
-// compaction frees.
+// TestPlanCountsPhases checks that a dry run counts phases rather than steps, since the number of steps
+// depends on how much the compaction frees.
 func TestPlanCountsPhases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		wantOutcome(t, fullOfHistory().plan(t, withoutPrune()), remediate.Planned, "4 phases planned")
 	})
 }
 
-// TestPreventionWithoutHistory checks that a first run only waits for keep if it needs a compaction.
+// TestPreventionWithoutHistory checks that a run with no revision history has to wait for compact.keep only if
+// it needs a compaction.
 func TestPreventionWithoutHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster().withSmallQuota()
@@ -176,8 +181,8 @@ func TestPreventionWithoutHistory(t *testing.T) {
 	})
 }
 
-// TestRecoverWaits checks that a run continues after an interrupted one. Its compaction covers the last
-// delete, but only once that is old enough.
+// TestRecoverWaits checks that a run finishes the work of an interrupted run. The compaction must cover the
+// interrupted run's last delete, but not before that delete is as old as compact.keep.
 func TestRecoverWaits(t *testing.T) {
 	for _, keep := range []time.Duration{5 * time.Second, 10 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
@@ -196,15 +201,16 @@ func TestRecoverWaits(t *testing.T) {
 			wantSteps(t, run, "compact wait compact defrag move_leader defrag disarm")
 
 			i := slices.IndexFunc(run.Steps, func(s *remediate.Step) bool { return s.Action == remediate.StepWait })
-			next := run.Steps[i+1]
-			if next.Revision < f.lastDelete.revision || next.StartedAt.Sub(f.lastDelete.at) < keep {
+			compaction := run.Steps[i+1]
+			if compaction.Revision < f.lastDelete.revision || compaction.StartedAt.Sub(f.lastDelete.at) < keep {
 				t.Errorf("compacted to %d at %s, and the last delete was %+v",
-					next.Revision, next.StartedAt, f.lastDelete)
+					compaction.Revision, compaction.StartedAt, f.lastDelete)
 			}
 		})
 	}
 }
 
+// TestRecoverRefuses checks that the alarms stay raised if a recovery cannot safely disarm them.
 func TestRecoverRefuses(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit    func(*fakeCluster)

@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// rescueName is the file that a rescue of withoutQuorum writes.
+// rescueName is the name of the file written by a rescue of the cluster that withoutQuorum returns.
 const rescueName = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
 
 // withoutQuorum is like withStore, but no member can serve a linearizable read.
@@ -34,6 +34,7 @@ func withoutQuorum(t *testing.T) (f *fakeCluster, c *remediate.RunContext, dir s
 	return f, c, c.Backups[1].Config.Path
 }
 
+// touch creates small placeholder files in dir.
 func touch(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -43,12 +44,15 @@ func touch(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// wantRescues checks the rescue files. It also expects the files that withStore created, which must be kept.
+// wantRescues checks that the directory holds exactly the wanted rescue files plus the files that withStore
+// created.
 func wantRescues(t *testing.T, c *remediate.RunContext, want ...string) {
 	t.Helper()
 	wantFiles(t, c, append([]string{"other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db"}, want...)...)
 }
 
+// TestRescueRetention checks which older rescue snapshots are kept. The run takes place at noon on November
+// 23, so files[4] is the first snapshot of the last 24 hours, and files[7] and files[8] are the newest.
 func TestRescueRetention(t *testing.T) {
 	name := func(dayAndHour, clusterID string) string {
 		return fmt.Sprintf("prod-rescue-202611%s0000Z-%s-rev7-index9.db", dayAndHour, clusterID)
@@ -57,11 +61,11 @@ func TestRescueRetention(t *testing.T) {
 		name("01T00", "0"), name("02T00", "ab"), name("20T00", "0"), name("21T00", "0"),
 		name("23T01", "0"), name("23T02", "0"), name("23T03", "0"), name("23T04", "0"), name("23T05", "0"),
 	}
-	const renamed = "prod-rescue-keep.db"
+	const renamed = "prod-rescue-keep.db" // a file that an operator has renamed is never deleted
 
 	for title, test := range map[string]struct {
 		trigger remediate.Trigger
-		kept    []int
+		kept    []int // indexes into files
 	}{
 		"the alert has fired for days": {
 			trigger: remediate.Trigger{FiringSince: time.Date(2026, 11, 20, 0, 0, 0, 5, time.UTC)},
@@ -96,7 +100,7 @@ func TestRescueRetention(t *testing.T) {
 	}
 }
 
-// TestRescueWritesDataOnce checks that only a valid file with the same data makes a rescue unnecessary.
+// TestRescueWritesDataOnce checks that a rescue is skipped only if a valid file with the same data exists.
 func TestRescueWritesDataOnce(t *testing.T) {
 	const earlier = "prod-rescue-20261123T110000Z-0-rev84-index0.db"
 	for title, test := range map[string]struct {
@@ -134,6 +138,8 @@ func TestRescueWritesDataOnce(t *testing.T) {
 	}
 }
 
+// TestRescueTriesNextSurvivor checks that a rescue moves on to the next survivor if the first stops sending
+// data.
 func TestRescueTriesNextSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, c, _ := withoutQuorum(t)
@@ -147,6 +153,8 @@ func TestRescueTriesNextSurvivor(t *testing.T) {
 	})
 }
 
+// TestRescueErrors checks that an unsuccessful rescue leaves no file behind. Each case is keyed by the
+// expected reason.
 func TestRescueErrors(t *testing.T) {
 	for want, test := range map[string]struct {
 		edit    func(*fakeCluster)
@@ -173,7 +181,8 @@ func TestRescueErrors(t *testing.T) {
 	}
 }
 
-// TestRescueUnderCorruptAlarm checks that among members with the same revision, the corrupt one is tried last.
+// TestRescueUnderCorruptAlarm checks that among members with the same revision, a corrupt member is tried
+// last.
 func TestRescueUnderCorruptAlarm(t *testing.T) {
 	f, c, _ := withoutQuorum(t)
 	f.alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmCorrupt}}
@@ -182,8 +191,8 @@ func TestRescueUnderCorruptAlarm(t *testing.T) {
 	wantCalls(t, f, "snapshot http://m2")
 }
 
-// TestRescuePartialFiles checks that the partial file of a crashed process is removed, and that the file of a
-// running process is kept.
+// TestRescuePartialFiles checks that a crashed process's partial file is removed and a running process's
+// partial file is kept.
 func TestRescuePartialFiles(t *testing.T) {
 	_, c, dir := withoutQuorum(t)
 	const inUse = ".partial-rescue-prod-2"
@@ -202,7 +211,7 @@ func TestRescuePartialFiles(t *testing.T) {
 	wantFiles(t, c, inUse, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", rescueName)
 }
 
-// TestQuorumLostAfterPlan checks that a regular snapshot is refused if the quorum is lost after planning.
+// TestQuorumLostAfterPlan checks that a regular snapshot is refused if quorum is lost after planning.
 func TestQuorumLostAfterPlan(t *testing.T) {
 	f, c := withStore(t)
 	c.Run.Mode = config.ModePlan

@@ -64,7 +64,7 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, nil // an existing snapshot satisfies require_snapshot
 	}
 
-	// Without a quorum, the data may be out of date, so the snapshot must not replace an older one.
+	// Without quorum, the data may be out of date, so it must not replace an older snapshot.
 	switch lostQuorum := len(c.Observation.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
 		return nil, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
@@ -109,7 +109,7 @@ func snapshotSource(o *etcd.Observation) etcd.MemberState {
 	return m
 }
 
-// snapshot writes a snapshot and deletes old ones. The file gets its final name only when it is complete
+// snapshot writes a snapshot and deletes old snapshots. The file gets its final name only when it is complete
 // and verified.
 func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if source, ok := s.Detail.(rescueSource); ok {
@@ -190,7 +190,7 @@ func download(
 	defer stallTimer.Stop()
 
 	write := func(data []byte) (int, error) {
-		// Pause the timer, so that a slow local disk is not mistaken for a stalled member.
+		// Pause the timer so that a slow local disk is not mistaken for a stalled member.
 		stallTimer.Stop()
 		defer stallTimer.Reset(stallTimeout)
 
@@ -216,7 +216,7 @@ func download(
 	return verifySnapshot(ctx, file.Name(), m)
 }
 
-// verifySnapshot checks that a file is a valid snapshot that contains the member's observed revision.
+// verifySnapshot checks that a file is a valid snapshot and includes the member's observed revision.
 func verifySnapshot(ctx context.Context, name string, m etcd.MemberState) (*backup.Contents, error) {
 	verification, err := backup.VerifyFile(ctx, name, "", nil)
 	switch {
@@ -238,7 +238,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
 
-// renameDurably renames a file and syncs its directory, so that the new name survives a crash.
+// renameDurably renames a file and syncs its directory so that the new name survives a crash.
 func renameDurably(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
@@ -251,8 +251,8 @@ func renameDurably(from, to string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// deleteOldSnapshots deletes the oldest snapshots of earlier runs. If the cluster seems to have lost data,
-// it deletes none, because they may be the only good ones.
+// deleteOldSnapshots deletes the oldest snapshots from earlier runs so that only snapshot.keep remain. If the
+// cluster seems to have lost data, it deletes nothing, because the old snapshots may be the only good copies.
 func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 	older := olderSnapshots(c, s.File)
 
@@ -295,9 +295,9 @@ func olderSnapshots(c *remediate.RunContext, newFile string) []*remediate.Step {
 	return older
 }
 
-// lastBeforeDataLoss returns the last of the older snapshots after which the cluster was restored or lost
-// half of its keys, or nil if there is none. To detect a restore, each snapshot is compared with its
-// successor rather than with the newest, because a restored cluster soon passes its old revision again.
+// lastBeforeDataLoss returns the most recent snapshot in older after which the cluster was restored or lost
+// more than half of its keys, or nil if there is none. To detect a restore, it compares each snapshot with its
+// successor rather than with newest because a restored cluster soon passes its old revision again.
 func lastBeforeDataLoss(older []*remediate.Step, newest *remediate.Step) *remediate.Step {
 	next := newest
 	for _, old := range slices.Backward(older) {

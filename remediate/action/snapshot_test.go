@@ -18,6 +18,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
+// newSnapshotName is the name of the file written by a run that uses withStore.
 const newSnapshotName = "prod-20261123T120000Z.db"
 
 // etcdSnapshot returns a snapshot of etcd 3.7.3 with 51 keys, taken at revision 84.
@@ -39,14 +40,14 @@ func etcdSnapshot(t *testing.T) []byte {
 	return content
 }
 
-// withStore returns a fake with a snapshot directory. The directory contains two snapshots from earlier runs and
-// one unrelated file.
+// withStore returns a fake cluster and a run context with a snapshot directory. The directory contains two
+// snapshots from earlier runs and one unrelated file.
 func withStore(t *testing.T) (*fakeCluster, *remediate.RunContext) {
 	t.Helper()
 	f := newFakeCluster()
 	dir := t.TempDir()
 	f.content = etcdSnapshot(t)
-	f.revision = 84
+	f.revision = 84 // matches etcdSnapshot
 
 	done := time.Now()
 	for _, day := range []int{21, 22} {
@@ -75,6 +76,7 @@ func withStore(t *testing.T) (*fakeCluster, *remediate.RunContext) {
 	return f, c
 }
 
+// wantFiles checks that the snapshot directory holds exactly the given files, in sorted order.
 func wantFiles(t *testing.T, c *remediate.RunContext, want ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(c.Backups[1].Config.Path)
@@ -91,6 +93,8 @@ func wantFiles(t *testing.T, c *remediate.RunContext, want ...string) {
 	}
 }
 
+// TestSnapshot checks that a run writes a private, verified snapshot and removes both the oldest snapshot and
+// a leftover partial file.
 func TestSnapshot(t *testing.T) {
 	f, c := withStore(t)
 	dir := c.Backups[1].Config.Path
@@ -108,7 +112,7 @@ func TestSnapshot(t *testing.T) {
 		t.Errorf("the step does not describe the file: %+v", s)
 	}
 	if s.Revision != 84 || s.Keys != 51 || len(s.Removed) != 1 {
-		t.Errorf("want revision 84, 51 keys and one removed file, got %+v", s)
+		t.Errorf("want revision 84, 51 keys, and one removed file, got %+v", s)
 	}
 
 	info, err := os.Stat(s.File)
@@ -120,7 +124,8 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// TestSnapshotErrors checks that a failed snapshot leaves no file behind and deletes no older one.
+// TestSnapshotErrors checks that a failed snapshot leaves no file behind and deletes no older snapshots. Each
+// case is keyed by the expected reason.
 func TestSnapshotErrors(t *testing.T) {
 	for want, test := range map[string]struct {
 		edit      func(*fakeCluster, *remediate.RunContext)
@@ -188,8 +193,8 @@ func TestSnapshotAfterDataLoss(t *testing.T) {
 			older[0].Revision = 60
 			older[1].Revision = 50
 		},
-		"new raft log": func(older []*remediate.Step) { older[1].RaftIndex = 900 },
-		"fewer keys":   func(older []*remediate.Step) { older[0].Keys = 104 },
+		"new raft log":              func(older []*remediate.Step) { older[1].RaftIndex = 900 },
+		"half of the keys are gone": func(older []*remediate.Step) { older[0].Keys = 104 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, c := withStore(t)

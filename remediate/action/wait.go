@@ -23,7 +23,7 @@ const (
 )
 
 // waitPhase returns a phase that waits until the newest revision is as old as keep. If keep is 0, the phase
-// only waits for watchers to catch up.
+// waits only for watchers to catch up.
 func waitPhase(keep time.Duration) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepWait, Keep: keep}
 	phase.Description = fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones)",
@@ -34,7 +34,8 @@ func waitPhase(keep time.Duration) remediate.Phase {
 	return phase
 }
 
-// waitSteps returns a step that waits for the newest revision to age, unless it is already compacted.
+// waitSteps returns a step that waits for the newest revision to age, or no step if the cluster has already
+// been compacted to that revision.
 func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	_, compacted, err := compactedRevision(ctx, c)
 	if err != nil {
@@ -59,10 +60,10 @@ func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Pha
 	return []*remediate.Step{s}, nil
 }
 
-// wait observes the cluster until the step's revision may be compacted, or the compaction is no longer needed.
+// wait observes the cluster until the step's revision may be compacted or the compaction is no longer needed.
 func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	// Allow extra time, because the history underestimates the age of revisions by up to 2% and only
-	// samples them every few seconds.
+	// Allow an extra 5% plus a minute because the history underestimates the age of revisions by up to 2% and
+	// samples them only every few seconds.
 	timeout := phase.Keep + phase.Keep/20 + time.Minute
 	waitedBefore := c.Run.Waited
 
@@ -97,7 +98,8 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 	}
 }
 
-// reportWaitProgress reports the progress of a wait, unless it is only the short grace period for watchers.
+// reportWaitProgress reports the progress of a wait. It stays silent during the short grace period for
+// watchers.
 func reportWaitProgress(c *remediate.RunContext, phase remediate.Phase, waited time.Duration) {
 	switch {
 	case phase.Keep > 0:

@@ -17,10 +17,10 @@ import (
 
 const prefix = "/registry/events/"
 
-// store serves a sorted list of keys. It rejects responses that are larger than 16 MiB.
+// store serves a sorted list of keys. It returns an error if a response would exceed 16 MiB.
 type store struct {
 	keys      []etcd.KeyValue
-	longWalks int
+	longWalks int // number of requests whose span held more than maxWalk keys
 }
 
 func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
@@ -43,8 +43,8 @@ func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeRespons
 	return etcd.RangeResponse{Keys: keys, Count: count}, nil
 }
 
-// TestCursor checks that each key below the prefix is read once, and that few requests make etcd walk
-// many keys.
+// TestCursor checks that each key under the prefix is read exactly once and that at most three requests make
+// etcd walk more than maxWalk keys.
 func TestCursor(t *testing.T) {
 	for name, test := range map[string]struct {
 		keys       int
@@ -64,6 +64,7 @@ func TestCursor(t *testing.T) {
 			}
 			slices.Sort(want)
 
+			// Surround the events with keys that the cursor must skip. Only two of the namespaces exist.
 			s := &store{}
 			after := []string{"/registry/events0", "/registry/namespaces/ns-0", "/registry/namespaces/ns-17"}
 			for _, key := range slices.Concat([]string{"/registry/events"}, want, after) {

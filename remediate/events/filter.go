@@ -11,21 +11,21 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// maxWriteDelay is the longest time between an event's timestamp and its write. Timestamps are in whole
-// seconds, and after an etcd outage, client-go retries the write for two minutes.
+// maxWriteDelay is the longest expected delay between an event's timestamp and its write to etcd. After an
+// etcd outage, client-go retries the write for two minutes, and timestamps are in whole seconds.
 const maxWriteDelay = 2*time.Minute + 10*time.Second
 
 // EncryptedHelp tells the operator how to delete Encrypted values.
 const EncryptedHelp = "to delete encrypted values, set accept_opaque_values: true or use --accept-opaque-values " +
 	"(this only works for a default events prefix such as /registry/events/)"
 
-// Class indicates whether a key may be deleted, or why not.
+// Class indicates whether a key may be deleted and, if not, why.
 type Class uint8
 
 // The classes of keys.
 const (
-	Other     Class = iota // not below the events prefix
-	NotEvent               // the value is not an event, or does not match its key
+	Other     Class = iota // not under the events prefix
+	NotEvent               // the value is not an event or does not match its key
 	Encrypted              // encrypted at rest
 	TooYoung               // newer than the cutoff, or of unknown age
 	Deletable              // an event that may be deleted
@@ -36,16 +36,17 @@ type Filter struct {
 	Prefix       string
 	AcceptOpaque bool // values that are encrypted at rest count as events
 
-	// Cutoff protects the events that have changed since that time. If it is zero, age does not matter.
+	// Cutoff is the time since which an event must be unchanged to be deleted. If it is zero, age does not
+	// matter.
 	Cutoff time.Time
 	// OldRevision is the highest revision that is known to be older than Cutoff.
 	OldRevision int64
-	// FirstRevision is the first revision that was observed. Keys that have not changed since then are
-	// dated by the timestamps in the event.
+	// FirstRevision is the first revision that was observed. Events that have not changed since then are dated
+	// by their own timestamps.
 	FirstRevision int64
 }
 
-// Classify returns the class of a key, and the event that it holds if the value can be decoded.
+// Classify returns a key's class and, if the value can be decoded, the event that the key holds.
 func (f Filter) Classify(kv etcd.KeyValue) (Class, kubernetes.Event) {
 	key := string(kv.Key)
 	if !strings.HasPrefix(key, f.Prefix) {
@@ -75,7 +76,7 @@ func (f Filter) isOld(revision int64, changed time.Time) bool {
 		return true
 	}
 
-	// The event's own timestamp is only trusted if the key has not changed since observation began.
+	// The event's own timestamp is trusted only if the key has not changed since observation began.
 	hasUsableTimestamp := revision <= f.FirstRevision && !changed.IsZero()
 	return hasUsableTimestamp && changed.Add(maxWriteDelay).Before(f.Cutoff)
 }

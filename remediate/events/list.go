@@ -26,24 +26,25 @@ const (
 	maxPageKeys     = 1000
 	targetPageBytes = 1 << 20
 
-	// maxWalk is the number of keys in a span above which the following spans are narrowed.
+	// If a span contains more than maxWalk keys, subsequent spans are narrowed; see Cursor.
 	maxWalk = 20_000
-	// maxWalkTime is the request duration above which the next span is limited to one namespace.
+	// If a request takes longer than maxWalkTime, the next span is limited to one namespace.
 	maxWalkTime = 20 * time.Millisecond
 )
 
-// FindPrefix returns the policy's events prefix. If the API server stores its objects below a root other
-// than /registry/, as on OpenShift, it returns the corresponding prefix below that root. A prefix that was
+// FindPrefix returns the policy's events prefix. If the API server stores its objects under a root other than
+// /registry/, as on OpenShift, FindPrefix returns the corresponding prefix under that root. A prefix that was
 // set with a flag is never replaced.
 func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (string, error) {
 	configured := policy.PruneEvents.Prefix
-	suffix, belowDefaultRoot := strings.CutPrefix(configured, kubernetes.DefaultRoot)
-	if !belowDefaultRoot || policy.Explicit.EventsPrefix {
+	suffix, underDefaultRoot := strings.CutPrefix(configured, kubernetes.DefaultRoot)
+	if !underDefaultRoot || policy.Explicit.EventsPrefix {
 		return configured, nil
 	}
 
 	// If /registry/ is in use, any other root belongs to another Kubernetes cluster. Count the namespaces
-	// first, which is cheaper than counting all keys. Without permission to check, keep the configured prefix.
+	// first because that is cheaper than counting all keys. If permission is denied, keep the configured
+	// prefix.
 	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
 		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
@@ -61,30 +62,31 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 	return cmp.Or(root, kubernetes.DefaultRoot) + suffix, nil
 }
 
-// Cursor reads the keys below an events prefix in pages. A copy continues from the same position.
+// Cursor reads the keys under an events prefix, one page at a time. A copy of a Cursor continues from the same
+// position.
 //
-// etcd walks the whole key range (span) of a request, regardless of its limit, and writers wait in the
-// meantime. The cursor therefore keeps spans small. A span ends at a namespace boundary, and grows to cover
-// more namespaces while pages are not full. If a span contains more than maxWalk keys, the following spans
-// only cover the keys that share a prefix with the next unread key. This prefix starts as the whole key,
+// etcd walks a request's entire key range (span) regardless of the request's limit, and writers have to wait
+// in the meantime. The cursor therefore keeps spans small. A span ends at a namespace boundary and grows to
+// cover more namespaces as long as pages are not full. If a span contains more than maxWalk keys, subsequent
+// spans cover only the keys that share a prefix with the next unread key. That prefix starts as the whole key
 // and shrinks by one byte after each page that is not full.
 type Cursor struct {
 	prefix   string
 	revision int64
 
-	next            []byte   // the first key that has not been read; nil at the end
-	ends            [][]byte // where the events of each namespace end, followed by the end of the prefix
+	next            []byte   // the first unread key; nil at the end
+	ends            [][]byte // where each namespace's events end, followed by the end of the prefix
 	limit           int      // keys per page
 	extraNamespaces int      // additional namespaces per request
 	sharedPrefixLen int      // length of the prefix that the keys in a span share
 }
 
-// NewCursor returns a cursor that reads at the given revision, or at the newest one if that is 0.
+// NewCursor returns a cursor that reads at the given revision. A revision of 0 means the newest revision.
 func NewCursor(prefix string, revision int64) Cursor {
 	return Cursor{prefix: prefix, revision: revision, next: []byte(prefix), limit: firstPageKeys}
 }
 
-// CursorsOutside returns cursors for the keys before and after those below a prefix.
+// CursorsOutside returns two cursors, for the keys that sort before and after the prefix's key range.
 func CursorsOutside(prefix string, revision int64) []Cursor {
 	span := etcd.PrefixSpan(prefix)
 	return []Cursor{
@@ -96,8 +98,8 @@ func CursorsOutside(prefix string, revision int64) []Cursor {
 // Done reports whether all keys have been read.
 func (c *Cursor) Done() bool { return c.next == nil }
 
-// Next returns the next keys with their values, or none at the end. It returns etcd.ErrCompacted if the
-// cursor's revision has been compacted.
+// Next returns the next page of keys with their values, or no keys at the end. It returns etcd.ErrCompacted if
+// the cursor's revision has been compacted.
 func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, error) {
 	if c.ends == nil {
 		c.ends = namespaceEnds(ctx, api, c.prefix)
@@ -111,7 +113,7 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 		case err != nil:
 			return nil, fmt.Errorf("list keys: %w", err)
 		case len(keys) > 0:
-			// Size the next page by the average size of these keys.
+			// Size the next page based on the average size of these keys.
 			keysPerPage := int(targetPageBytes * int64(len(keys)) / totalSize(keys))
 			c.limit = min(max(keysPerPage, 1), maxPageKeys)
 			return keys, nil
@@ -120,7 +122,7 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 	return nil, nil
 }
 
-// Bytes reads all remaining keys and estimates the bytes that they take up in the database.
+// Bytes reads all remaining keys and estimates how many bytes they take up in the database.
 func (c *Cursor) Bytes(ctx context.Context, api keyspace.API) (total int64, err error) {
 	for !c.Done() {
 		keys, err := c.Next(ctx, api)
@@ -143,13 +145,13 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	}
 
 	switch {
-	case len(page.Keys) == c.limit: // the span may have more keys, so continue right after the last one
+	case len(page.Keys) == c.limit: // the span may have more keys, so continue right after the last key read
 		c.next = append(bytes.Clone(page.Keys[c.limit-1].Key), 0)
 		c.extraNamespaces = 0
 		if page.Count > maxWalk {
 			c.sharedPrefixLen = len(c.next)
 		}
-	case narrowed: // the narrowed span is exhausted, so widen the next one
+	case narrowed: // the narrowed span is exhausted, so widen the next span
 		c.next = span.To
 		c.sharedPrefixLen--
 	case isLast:
@@ -160,7 +162,7 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 		c.extraNamespaces = 2*c.extraNamespaces + 1
 	}
 
-	// A span with few keys can still be slow, because etcd also walks deleted keys until they are compacted.
+	// A span with few keys can still be slow because etcd also walks deleted keys until they are compacted.
 	if time.Since(start) > maxWalkTime {
 		c.extraNamespaces = 0
 	}
@@ -168,7 +170,7 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 }
 
 // nextSpan returns the key range for the next request. narrowed reports whether the range is limited to keys
-// with a shared prefix, and isLast whether it extends to the end of the cursor's keys.
+// with a shared prefix, and isLast reports whether it extends to the end of the cursor's keys.
 func (c *Cursor) nextSpan() (span etcd.Span, narrowed, isLast bool) {
 	// The span covers the rest of the current namespace and the extraNamespaces that follow.
 	last := len(c.ends) - 1
@@ -185,12 +187,12 @@ func (c *Cursor) nextSpan() (span etcd.Span, narrowed, isLast bool) {
 	return etcd.Span{From: c.next, To: c.ends[end]}, false, end == last
 }
 
-// namespaceEnds returns the sorted keys at which the events of each namespace end, and the end of the
-// prefix. If the namespaces cannot be read, it returns only the end of the prefix.
+// namespaceEnds returns, in sorted order, the key at which each namespace's events end, followed by the end of
+// the prefix. If the namespaces cannot be read, it returns only the end of the prefix.
 func namespaceEnds(ctx context.Context, api keyspace.API, prefix string) [][]byte {
 	ends := [][]byte{etcd.PrefixSpan(prefix).To}
-	root, allNamespaces := kubernetes.RootOfEvents(prefix)
-	if !allNamespaces {
+	root, coversAllNamespaces := kubernetes.RootOfEvents(prefix)
+	if !coversAllNamespaces {
 		return ends
 	}
 

@@ -11,19 +11,20 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// These constants describe bbolt's file layout, with sizes in bytes. A defragmentation writes the records in
-// revision order. bbolt fills each node to 90% of a page, with at least two records, and rounds the node up
-// to whole pages. It uses the host's page size, which etcd does not report.
+// These constants describe bbolt's file layout; sizes are in bytes. A defragmentation writes the records in
+// revision order. bbolt fills each node to 90% of a page, with at least two records, and rounds the node up to
+// whole pages. It uses the host's page size, which etcd does not report.
 const (
 	defaultPageSize = 4 << 10
 	largePageSize   = 64 << 10 // on some ARM hosts
+	nodeFillPercent = 90
 	minNodeRecords  = 2
 	nodeHeader      = 16
-	recordHeader    = 16 + 17 // bbolt's element header, and the revision that serves as its key
+	recordHeader    = 16 + 17 // bbolt's element header plus the revision that serves as the record's key
 )
 
-// A survey of more than maxRecords keys only keeps a sample. It divides the revisions into blocks of
-// revisionsPerBlock, and keeps evenly spaced blocks.
+// A survey of more than maxRecords keys keeps only a sample. It divides the revisions into blocks of
+// revisionsPerBlock and keeps evenly spaced blocks.
 const (
 	maxRecords        = 400_000
 	revisionsPerBlock = 16
@@ -36,14 +37,14 @@ type record struct {
 	class    Class
 }
 
-// Survey estimates the size of a defragmented database after events have been deleted. It needs all keys,
-// not just the events. Between larger objects, an event may use space that would otherwise stay empty, or
-// it may cost a whole page.
+// Survey estimates the size of a defragmented database after events have been deleted. It needs all keys, not
+// just the events, because an event's cost depends on its neighbors: stored between larger objects, an event
+// may fit into space that would otherwise stay empty, or it may take up a whole page.
 type Survey struct {
 	// Keys is the number of keys that have been added.
 	Keys int64
-	// MaxFreedBytes is an upper bound on the bytes that deleting all events can free. It only depends on the
-	// keys below the events prefix.
+	// MaxFreedBytes is an upper bound on the space that deleting all events can free. It depends only on the
+	// keys under the events prefix.
 	MaxFreedBytes int64
 
 	size           int64    // measured size of the database with all keys
@@ -60,7 +61,7 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 
 	s.Keys++
 	if class != Other {
-		s.MaxFreedBytes += int64(r.bytes) + defaultPageSize // at most, the event also costs a whole page
+		s.MaxFreedBytes += int64(r.bytes) + defaultPageSize // in the worst case, the event also costs a whole page
 	}
 	if s.skips(r) {
 		return
@@ -75,17 +76,17 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 
 // skips reports whether a record is left out of the sample.
 func (s *Survey) skips(r record) bool {
-	block := 1 + r.revision/revisionsPerBlock // numbered from 1, because block 0 would never be skipped
+	block := 1 + r.revision/revisionsPerBlock // numbered from 1 because block 0 would never be skipped
 	return block%s.sampleInterval != 0
 }
 
-// SizeWithout estimates the size of the database in bytes without the keys of the given classes.
+// SizeWithout estimates the database size, in bytes, after all keys of the given classes are deleted.
 func (s *Survey) SizeWithout(classes ...Class) int64 {
 	return s.estimator()(func(_ int, r record) bool { return slices.Contains(classes, r.class) })
 }
 
 // Oldest selects just enough of the oldest deletable events to shrink the database to targetSize bytes, but no
-// more than maxKeys. It also returns the estimated size after they are deleted, which exceeds targetSize if
+// more than maxKeys events. It also returns the estimated size after the deletion, which exceeds targetSize if
 // too few events could be selected.
 func (s *Survey) Oldest(targetSize, maxKeys int64) (selection Selection, sizeAfter int64) {
 	estimate := s.estimator()
@@ -93,7 +94,8 @@ func (s *Survey) Oldest(targetSize, maxKeys int64) (selection Selection, sizeAft
 		return estimate(func(i int, r record) bool { return i < n && r.class == Deletable })
 	}
 
-	// Find the shortest list of oldest records whose deletable events free enough space.
+	// Find the smallest n such that removing the deletable events among the oldest n records frees enough
+	// space.
 	enough := sort.Search(len(s.records), func(n int) bool { return sizeWithoutFirst(n) <= targetSize })
 
 	// Select those events. Each sampled record represents sampleInterval keys.
@@ -121,8 +123,8 @@ type recordFilter func(index int, r record) bool
 // deleteNone is the recordFilter that keeps all records.
 func deleteNone(int, record) bool { return false }
 
-// estimator sorts the records by revision, and returns a function that estimates the database size in bytes
-// after some of them have been deleted.
+// estimator sorts the records by revision and returns a function that estimates the database size, in bytes,
+// after a given set of records has been deleted.
 func (s *Survey) estimator() func(deleted recordFilter) int64 {
 	slices.SortStableFunc(s.records, func(a, b record) int { return cmp.Compare(a.revision, b.revision) })
 	if s.hasMixedTransactions() {
@@ -130,13 +132,13 @@ func (s *Survey) estimator() func(deleted recordFilter) int64 {
 	}
 
 	pageSize := s.guessPageSize()
-	overhead := max(s.size-s.pack(pageSize, deleteNone), 0) // branch pages, leases, users and members
+	overhead := max(s.size-s.pack(pageSize, deleteNone), 0) // branch pages, leases, users, and members
 	return func(deleted recordFilter) int64 { return overhead + s.pack(pageSize, deleted) }
 }
 
-// interpolatingEstimator is the estimator for events that share transactions with other keys. The order of
-// such records is unknown, so only the size without any events can be computed. The estimate lies between
-// that size and the measured size.
+// interpolatingEstimator returns the estimator to use when events share transactions with other keys. The
+// order of records within a transaction is unknown, so only the size without any events can be computed. The
+// estimator interpolates between that size and the measured size.
 func (s *Survey) interpolatingEstimator() func(deleted recordFilter) int64 {
 	withEvents := s.pack(defaultPageSize, deleteNone)
 	withoutEvents := s.pack(defaultPageSize, func(_ int, r record) bool { return r.class != Other })
@@ -148,8 +150,8 @@ func (s *Survey) interpolatingEstimator() func(deleted recordFilter) int64 {
 	}
 }
 
-// guessPageSize returns largePageSize if the measured size is a multiple of it and the records would need
-// over 5% more space with default pages. Otherwise, it returns defaultPageSize.
+// guessPageSize returns largePageSize if the measured size is a multiple of largePageSize and default pages
+// would make the database more than 5% larger than measured. Otherwise, it returns defaultPageSize.
 func (s *Survey) guessPageSize() int64 {
 	if s.size%largePageSize == 0 && s.pack(defaultPageSize, deleteNone) > s.size+s.size/20 {
 		return largePageSize
@@ -157,8 +159,8 @@ func (s *Survey) guessPageSize() int64 {
 	return defaultPageSize
 }
 
-// hasMixedTransactions reports whether events share a revision with other keys. That is unusual, because
-// an API server writes one key per transaction.
+// hasMixedTransactions reports whether any event shares a revision with another kind of key. That is unusual
+// because an API server writes one key per transaction.
 func (s *Survey) hasMixedTransactions() bool {
 	for i := 1; i < len(s.records); i++ {
 		a := s.records[i-1]
@@ -171,7 +173,7 @@ func (s *Survey) hasMixedTransactions() bool {
 	return false
 }
 
-// pack returns the total size of the pages that hold the records that are not deleted.
+// pack returns the total size of the pages needed to hold the records that are not deleted.
 func (s *Survey) pack(pageSize int64, deleted recordFilter) int64 {
 	var total, nodeBytes, nodeRecords int64
 	for i, r := range s.records {
@@ -179,7 +181,7 @@ func (s *Survey) pack(pageSize int64, deleted recordFilter) int64 {
 			continue
 		}
 
-		nodeIsFull := nodeRecords >= minNodeRecords && nodeHeader+nodeBytes+int64(r.bytes) > pageSize*9/10
+		nodeIsFull := nodeRecords >= minNodeRecords && nodeHeader+nodeBytes+int64(r.bytes) > pageSize*nodeFillPercent/100
 		if nodeIsFull {
 			total += nodeSize(pageSize, nodeBytes)
 			nodeBytes = 0
@@ -197,19 +199,19 @@ func nodeSize(pageSize, recordBytes int64) int64 {
 	return pages * pageSize
 }
 
-// totalSize estimates the bytes that keys take up in a defragmented database, assuming that each key is
+// totalSize estimates how many bytes the keys take up in a defragmented database, assuming that each key is
 // surrounded by keys of the same size.
 func totalSize(keys []etcd.KeyValue) (total int64) {
 	for _, kv := range keys {
 		size := int64(kv.Size) + recordHeader
-		perNode := max((defaultPageSize*9/10-nodeHeader)/size, minNodeRecords)
+		perNode := max((defaultPageSize*nodeFillPercent/100-nodeHeader)/size, minNodeRecords)
 		total += nodeSize(defaultPageSize, perNode*size) / perNode
 	}
 	return total
 }
 
-// Selection chooses among the deletable events. It includes all events before a revision, and the first
-// few with that revision. The same keys in the same order always give the same selection.
+// Selection identifies a subset of the deletable events: all events before a revision, plus a given number of
+// events at that revision. The same keys in the same order always yield the same selection.
 type Selection struct {
 	revision int64
 	keys     int64 // how many more events with that revision are selected
@@ -226,7 +228,7 @@ func (s *Selection) Wants(kv etcd.KeyValue) bool {
 	return kv.ModRevision < s.revision
 }
 
-// Take records that a wanted key is going to be deleted.
+// Take records that a key accepted by Wants will be deleted.
 func (s *Selection) Take(kv etcd.KeyValue) {
 	if kv.ModRevision == s.revision {
 		s.keys--

@@ -16,7 +16,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// defragmentedSize writes keys to a new bbolt file as etcd's defragmentation does, and returns its size.
+// defragmentedSize writes keys to a new bbolt file the way etcd's defragmentation does and returns the file's
+// size.
 func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64) {
 	t.Helper()
 	db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, &bolt.Options{PageSize: page, NoSync: true})
@@ -36,6 +37,7 @@ func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64)
 			bucket.FillPercent = 0.9
 			for _, kv := range batch {
 				written++
+				// etcd's bbolt keys are 17 bytes long: the main revision, an underscore, and the subrevision.
 				revision := binary.BigEndian.AppendUint64(nil, written)
 				if err := bucket.Put(append(revision, "_00000000"...), make([]byte, kv.Size)); err != nil {
 					return err
@@ -55,7 +57,8 @@ func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64)
 	return size
 }
 
-// TestSurvey compares the estimates with real bbolt files. Records that have a key are deletable events.
+// TestSurvey compares the survey's estimates with real bbolt files. In this test, records with a key are
+// deletable events, and records without a key are other objects.
 func TestSurvey(t *testing.T) {
 	event := func(size int) etcd.KeyValue { return etcd.KeyValue{Key: []byte("event"), Size: size} }
 	alternate := func(podSize, eventSize int) func(int) etcd.KeyValue {
@@ -117,14 +120,16 @@ func TestSurvey(t *testing.T) {
 				}
 				survey.Add(kv, class)
 			}
-			selection, estimate := survey.Oldest(before*85/100, math.MaxInt64)
+			target := before * 85 / 100
+			selection, estimate := survey.Oldest(target, math.MaxInt64)
 
 			keys = slices.DeleteFunc(keys, func(kv etcd.KeyValue) bool { return kv.Key != nil && selection.Wants(kv) })
 			after := defragmentedSize(t, test.page, keys)
 
+			// The actual, estimated, and wanted sizes must agree to within 2% of the original size.
 			want := before
 			if test.helps {
-				want = before * 85 / 100
+				want = target
 			}
 			spread := max(after, estimate, want) - min(after, estimate, want)
 			if tolerance := before / 50; spread > tolerance {
@@ -138,15 +143,16 @@ func TestSurvey(t *testing.T) {
 	}
 }
 
-// TestOldest selects from 100 events that take up two pages each. Every ten of them share a revision.
+// TestOldest selects from 100 events that take up two pages each. They have revisions 1 through 10, with ten
+// events per revision.
 func TestOldest(t *testing.T) {
 	const size = 2 * defaultPageSize
 
 	for name, test := range map[string]struct {
-		needed  int64
+		needed  int64 // events to delete in order to reach the target size
 		maxKeys int64
-		want    int64
-		newest  int64
+		want    int64 // number of selected events
+		newest  int64 // highest selected revision
 	}{
 		"as many as needed":        {needed: 34, maxKeys: 100, want: 34, newest: 4},
 		"max_keys":                 {needed: 34, maxKeys: 12, want: 12, newest: 2},
@@ -154,8 +160,10 @@ func TestOldest(t *testing.T) {
 		"fewer events than needed": {needed: 300, maxKeys: 500, want: 100, newest: 10},
 	} {
 		var keys []etcd.KeyValue
+		// The database holds the 100 events plus overhead the size of one more.
 		survey := NewSurvey(101 * size)
 		for i := range int64(100) {
+			// The headers fit into the 100 bytes that each event leaves free.
 			keys = append(keys, etcd.KeyValue{ModRevision: 10 - i%10, Size: size - 100})
 			survey.Add(keys[i], Deletable)
 		}

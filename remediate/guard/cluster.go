@@ -23,8 +23,8 @@ const (
 	// catchUpThreshold is how many raft entries a member must be behind to count as catching up. Even members
 	// that are queried at almost the same time differ by a few entries.
 	catchUpThreshold = 100
-	// maxSkew limits the difference between a member's clock and the local one. A member's uptime, for
-	// example, is computed from both clocks.
+	// maxSkew limits the difference between a member's clock and the local clock. Some values, such as a
+	// member's uptime, are computed from both clocks.
 	maxSkew = 5 * time.Second
 	// shortRetryDelay is the retry delay for refusals that are expected to clear quickly.
 	shortRetryDelay = 5 * time.Second
@@ -60,7 +60,7 @@ func checkAgreement(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 	return nil
 }
 
-// checkHealth refuses maintenance unless every voter serves a linearizable read and all agree on the
+// checkHealth refuses maintenance unless every voter serves a linearizable read and all voters agree on the
 // leader. A recovery from NOSPACE needs only a quorum.
 func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
@@ -85,7 +85,7 @@ func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 	return nil
 }
 
-// checkQuorum refuses unless a majority of the voters is healthy. It warns about voters that are down.
+// checkQuorum refuses unless a majority of the voters are healthy. It warns about voters that are down.
 func checkQuorum(c *remediate.RunContext) error {
 	voters := c.Observation.Voters()
 	needed := etcd.QuorumSize(len(voters))
@@ -114,9 +114,9 @@ func checkQuorum(c *remediate.RunContext) error {
 	return nil
 }
 
-// checkLag refuses maintenance while any member, including a learner, is far behind. Taking another member
-// out of service could then cause more than a brief loss of quorum. A recovery from NOSPACE only waits
-// for the member that the step acts on.
+// checkLag refuses maintenance while any member, including a learner, is far behind. Taking another member out
+// of service could then cause more than a brief loss of quorum. A recovery from NOSPACE waits only for the
+// member that the step acts on.
 func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
 		for _, m := range c.Observation.Reachable() {
@@ -146,13 +146,14 @@ func entriesBehind(o *etcd.Observation, m etcd.MemberState) uint64 {
 	return head - m.Status.RaftAppliedIndex
 }
 
-// isCatchingUp reports whether a member is not known to be healthy, or is more than catchUpThreshold entries behind.
+// isCatchingUp reports whether a member is more than catchUpThreshold entries behind or is not known to be
+// healthy.
 func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
 	return m.Healthy().Status != etcd.True || entriesBehind(o, m) > catchUpThreshold
 }
 
-// checkCorruption refuses while the CORRUPT alarm or an unknown alarm is raised. With CORRUPT, the members have
-// different data, and any change may spread or hide the damage.
+// checkCorruption refuses while the CORRUPT alarm or an unknown alarm is raised. CORRUPT means that the
+// members have different data, so any change may spread or hide the damage.
 func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, a := range c.Observation.Alarms {
 		switch a.Type {
@@ -174,7 +175,7 @@ func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.St
 	return nil
 }
 
-// alarmMemberName names the member for which an alarm is raised.
+// alarmMemberName returns the name of the member that an alarm was raised for.
 func alarmMemberName(o *etcd.Observation, a etcd.Alarm) string {
 	if m, ok := o.Member(a.MemberID); ok {
 		return m.DisplayName()
@@ -204,8 +205,8 @@ func checkVersion(_ context.Context, c *remediate.RunContext, s *remediate.Step)
 	return nil
 }
 
-// checkKnownIssues refuses if the member's etcd version is unsupported, or has an issue that affects the step
-// and is not listed in accept_known_issues.
+// checkKnownIssues refuses if the member's etcd version is unsupported or has a known issue that affects the
+// step and is not listed in accept_known_issues.
 func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	v, err := semver.NewVersion(m.Status.Version)
 	if err != nil {
@@ -241,14 +242,14 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 	return temporaryRefusal
 }
 
-// affectsStep reports whether a known issue in the etcd version of m makes the step dangerous.
+// affectsStep reports whether a known issue in m's etcd version makes the step dangerous.
 func affectsStep(issue etcd.Issue, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) bool {
 	switch s.Action {
 	case remediate.StepDefrag:
 		isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
 		return issue.Defrag && isTarget
 	case remediate.StepCompact:
-		// A recovery defragments after compacting. Report the issues of both steps in a single refusal.
+		// A recovery defragments after compacting, so report both steps' issues in a single refusal.
 		defragFollows := s.Tentative && c.Policy.Action == config.ActionRecoverSpace
 		if defragFollows && issue.Defrag {
 			return true
@@ -273,8 +274,8 @@ func acceptIssuesFlags(numbers []string) string {
 	return strings.Join(flags, " ")
 }
 
-// checkStability refuses until this process has observed the same leader, term, members and versions for
-// stable_for, and every member has been running for at least that long.
+// checkStability refuses until this process has observed the same leader, term, members, and versions for
+// stable_for and every member has been running for at least that long.
 func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	required := c.Policy.StableFor
@@ -304,7 +305,7 @@ func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 // checkUptime refuses until every reachable member has been running for the required time.
 func checkUptime(o *etcd.Observation, now time.Time, required time.Duration) error {
 	for _, m := range o.Reachable() {
-		// The start time is from the member's clock, which is at least SkewMin ahead of the local one.
+		// The start time comes from the member's clock, which is at least SkewMin ahead of the local clock.
 		memberNow := now.Add(m.Process.SkewMin)
 		if uptime := memberNow.Sub(m.Process.Started); uptime < required {
 			return remediate.RefuseFor(required-uptime, "%s was started %s ago, but stable_for (--stable-for) is %s",
@@ -314,8 +315,8 @@ func checkUptime(o *etcd.Observation, now time.Time, required time.Duration) err
 	return nil
 }
 
-// checkStableLeader implements stable_for under NOSPACE, where members may be down. It only applies if the
-// user has set stable_for explicitly, and only delays the first step.
+// checkStableLeader implements stable_for during a NOSPACE alarm, when members may be down. It applies only if
+// the user has set stable_for explicitly, and it delays only the first step.
 func checkStableLeader(c *remediate.RunContext) error {
 	if !c.Policy.Explicit.StableFor || len(c.Run.Steps) > 0 {
 		return nil
@@ -332,7 +333,8 @@ func checkStableLeader(c *remediate.RunContext) error {
 	return nil
 }
 
-// checkNotDefragmenting refuses while any member is being defragmented or might be, even by another tool.
+// checkNotDefragmenting refuses while any member is or might be undergoing defragmentation, including by
+// another tool.
 func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Observation.Members {
 		if !m.Defragmenting() {
@@ -350,7 +352,7 @@ func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remedi
 	return nil
 }
 
-// checkClockSkew refuses maintenance if a member's clock differs from the local one by more than maxSkew.
+// checkClockSkew refuses maintenance if a member's clock differs from the local clock by more than maxSkew.
 func checkClockSkew(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Observation.Reachable() {
 		isAhead := m.Process.SkewMin > maxSkew

@@ -23,13 +23,14 @@ import (
 const UnknownDiskHint = "set data_dirs, add a disk space query to require_queries, " +
 	"or accept the risk with accept_unknown_disk: true or --accept-unknown-disk"
 
-// copyFactor is the space to allow for the copy that a defragmentation writes, relative to the data in use.
+// copyFactor is how much disk space to allow for the copy that a defragmentation writes, as a multiple of the
+// database's in-use size.
 const copyFactor = 1.2
 
-// checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use,
-// because a full disk stops the member.
+// checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use. A full
+// disk would stop the member.
 func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	if s.MemberID == "" { // a preflight step that is not for a particular member
+	if s.MemberID == "" { // a preflight step that targets no particular member
 		return nil
 	}
 	m, err := targetMember(c, s)
@@ -97,8 +98,8 @@ func votersWithoutDataDir(c *remediate.RunContext) string {
 	return english.WordSeries(names, "and")
 }
 
-// unknownDiskVerdict refuses because the free disk space of the named members is unknown, unless the policy
-// accepts that risk. In that case, only a manual run gets a warning.
+// unknownDiskVerdict returns the verdict for members whose free disk space is unknown. It refuses unless the
+// policy accepts the risk, in which case manual runs get a warning and all other runs are simply allowed.
 func unknownDiskVerdict(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
@@ -114,8 +115,8 @@ func unknownDiskVerdict(c *remediate.RunContext, members string) error {
 	}
 }
 
-// walReserve returns the bytes that must stay free for the write-ahead log on a volume of the given size:
-// a tenth of the volume, but at most 1 GiB.
+// walReserve returns how many bytes must stay free for the write-ahead log on a volume of the given size:
+// one-tenth of the volume, up to 1 GiB.
 func walReserve(volume float64) float64 { return min(volume/10, 1<<30) }
 
 // diskSpace returns the free and total bytes of the file system that contains dir.
@@ -170,7 +171,7 @@ func (o Options) checkDiskQuery(
 	return nil
 }
 
-// checkDiskSample refuses if a member's sample may be from the wrong file system, or shows too few free bytes.
+// checkDiskSample refuses if a member's sample may be from the wrong file system or shows too few free bytes.
 func checkDiskSample(sample *model.Sample, m etcd.MemberState, query string, copySize float64) error {
 	hasMountpoint := sample.Metric["mountpoint"] != ""
 	if hasMountpoint && !strings.Contains(query, "mountpoint") {
@@ -178,12 +179,12 @@ func checkDiskSample(sample *model.Sample, m etcd.MemberState, query string, cop
 			query, m.DisplayName())
 	}
 
-	// The value can only be compared with a size if the metric name shows that it is a number of free bytes.
+	// The value can be compared with a size only if the metric name identifies it as a number of free bytes.
 	if !freeBytes.MatchString(string(sample.Metric[model.MetricNameLabel])) {
 		return nil
 	}
 
-	// The size of the volume is unknown, but it is at least the free space plus the database.
+	// The volume's size is unknown, but it is at least the free space plus the database size.
 	free := float64(sample.Value)
 	minVolume := free + float64(m.Status.DBSize)
 	if need := copySize + walReserve(minVolume); free < need {
@@ -193,14 +194,14 @@ func checkDiskSample(sample *model.Sample, m etcd.MemberState, query string, cop
 	return nil
 }
 
-// memberLabels are the labels whose value may identify a member.
+// memberLabels lists the labels whose values may identify a member.
 var memberLabels = []model.LabelName{
 	"instance", "exported_instance", "node", "nodename", "host", "hostname",
 	"pod", "url", "endpoint", "member", "member_id", "server",
 }
 
-// describesMember reports whether a label of the series identifies m, and no label identifies another member
-// or another cluster.
+// describesMember reports whether one of the series' labels identifies m and none identifies another member or
+// another cluster.
 func describesMember(series model.Metric, c *remediate.RunContext, m etcd.MemberState) bool {
 	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.Name {
 		return false
@@ -217,7 +218,7 @@ func describesMember(series model.Metric, c *remediate.RunContext, m etcd.Member
 	return found
 }
 
-// matchMember returns the ID of the member whose name, ID or host matches a label value. It returns 0 unless
+// matchMember returns the ID of the member whose name, ID, or host matches a label value. It returns 0 unless
 // exactly one member matches.
 func matchMember(value string, members []etcd.MemberState) (id uint64) {
 	if value == "" {
@@ -236,7 +237,7 @@ func matchMember(value string, members []etcd.MemberState) (id uint64) {
 	return id
 }
 
-// namesOf returns a member's name, ID and hosts. It omits loopback addresses, which every host has.
+// namesOf returns a member's name, ID, and hosts. It omits loopback addresses, which every host has.
 func namesOf(m etcd.MemberState) []string {
 	names := []string{m.Name, etcd.FormatID(m.ID)}
 	for _, u := range slices.Concat(m.ClientURLs, m.PeerURLs) {

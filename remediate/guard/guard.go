@@ -21,12 +21,12 @@ import (
 // Query evaluates a PromQL expression. A scalar result is returned as a sample without labels.
 type Query func(ctx context.Context, promql string) (model.Vector, error)
 
-// Options are the dependencies of the guards that are not part of a RunContext.
+// Options holds the guards' dependencies that are not part of a RunContext.
 type Options struct {
-	// Leader returns the name of the replica that has won a cluster's election, and whether that is this
-	// process. The name is empty if no replica holds a lease. Leader is nil if the election is disabled.
+	// Leader returns the name of the replica that won a cluster's election and reports whether that replica is
+	// this process. The name is empty if no replica holds a lease. Leader is nil if the election is disabled.
 	Leader func(ctx context.Context, c *remediate.RunContext) (name string, isSelf bool, err error)
-	// Windows are the times at which alerts may start a run. If it is empty, any time is allowed.
+	// Windows lists the times at which alerts may start a run. If the list is empty, any time is allowed.
 	Windows []timeinterval.TimeInterval
 	// Query is nil if no Prometheus server is configured.
 	Query Query
@@ -78,7 +78,7 @@ func All(o Options) []remediate.Guard {
 	}
 }
 
-// Names returns the names of all guards, so that their metrics can be initialized.
+// Names returns the names of all guards so that their metrics can be initialized.
 func Names() []string {
 	var names []string
 	for _, g := range All(Options{}) {
@@ -89,7 +89,7 @@ func Names() []string {
 
 type check = func(context.Context, *remediate.RunContext, *remediate.Step) error
 
-// requirement is the information that a guard needs from an observation. Each value includes the previous ones.
+// requirement is the information that a guard needs from an observation. Each value implies those before it.
 type requirement int
 
 const (
@@ -97,8 +97,8 @@ const (
 	processInfo             // start time and clock of every reachable member, from its /metrics
 )
 
-// requires wraps a check so that it fails if the observation lacks the needed information. During an outage,
-// processInfo is not enforced, so that a recovery does not depend on the members' /metrics.
+// requires wraps a check so that it fails if the observation lacks the needed information. processInfo is not
+// enforced during an outage, because a recovery must not depend on the members' /metrics endpoints.
 func requires(needed requirement, f check) check {
 	return func(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 		if err := checkMemberList(c.Observation); err != nil {
@@ -159,7 +159,7 @@ func checkProcesses(o *etcd.Observation) error {
 	return nil
 }
 
-// refuseMaintenance returns a refusal during maintenance, and only a warning during an outage.
+// refuseMaintenance returns a refusal during maintenance but only a warning during an outage.
 func refuseMaintenance(c *remediate.RunContext, format string, args ...any) error {
 	if c.Outage {
 		return remediate.Warn(format, args...)
@@ -182,5 +182,5 @@ func targetMember(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState,
 	return m, nil
 }
 
-// round prepares a duration for a message: it rounds to seconds and turns negative values into 0.
+// round prepares a duration for use in a message by rounding it to seconds and treating negative values as 0.
 func round(d time.Duration) time.Duration { return max(d, 0).Round(time.Second) }

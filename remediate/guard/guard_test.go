@@ -27,8 +27,8 @@ const (
 	mib = 1 << 20
 )
 
-// fixture describes a defragmentation of the follower m2 in a healthy cluster with three voters and the
-// learner m4. Every guard allows it.
+// fixture describes a step that defragments the follower m2 in a healthy cluster with three voters and the
+// learner m4. Every guard allows the step until a test changes the fixture.
 type fixture struct {
 	*remediate.RunContext
 	step    *remediate.Step
@@ -41,7 +41,8 @@ type fixture struct {
 	revision    int64
 }
 
-// addRuns adds runs that changed the cluster and finished the given times ago, newest first.
+// addRuns adds runs that changed the cluster. Each value in ago is how long ago a run finished; list the
+// newest run first.
 func (f *fixture) addRuns(action string, outcome remediate.Outcome, ago ...time.Duration) {
 	for _, d := range ago {
 		at := noon.Add(-d)
@@ -123,6 +124,7 @@ func newFixture() *fixture {
 // endpoint returns the responses of member n's endpoint.
 func (f *fixture) endpoint(n int) *etcd.EndpointState { return &f.Observation.Endpoints[n-1] }
 
+// fail makes member n's endpoint refuse connections.
 func (f *fixture) fail(n int) { etcdtest.Fail(f.endpoint(n), etcd.ReasonRefused) }
 
 func (f *fixture) forEachEndpoint(fn func(e *etcd.EndpointState)) {
@@ -148,7 +150,9 @@ func runGuardTests(t *testing.T, tests []guardTest) {
 			test.change(f)
 
 			got, after := f.refusal(t.Context(), test.guard)
-			if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+			refused := got != ""
+			wantRefusal := test.want != ""
+			if refused != wantRefusal || !strings.Contains(got, test.want) {
 				t.Errorf("got refusal %q, want %q", got, test.want)
 			}
 			if after != test.after {
@@ -158,7 +162,7 @@ func runGuardTests(t *testing.T, tests []guardTest) {
 	}
 }
 
-// verdict evaluates a guard as the runner does.
+// verdict evaluates a guard the way the runner does.
 func (f *fixture) verdict(ctx context.Context, guard string) remediate.Verdict {
 	f.Observation.Join(nil, map[string]uint64{
 		"https://m1:2379": 1,
@@ -291,12 +295,13 @@ func TestIncomplete(t *testing.T) {
 	}
 }
 
-// requireQuery makes the policy require a query, and sets the result that Prometheus returns.
+// requireQuery makes the policy require a query and sets the result that Prometheus returns.
 func (f *fixture) requireQuery(query string, err error, result ...*model.Sample) {
 	f.Policy.RequireQueries = []string{query}
 	f.options.Query = func(context.Context, string) (model.Vector, error) { return result, err }
 }
 
+// TestLimits checks the guards that decide whether this process may act now.
 func TestLimits(t *testing.T) {
 	betweenHours := func(from, to int) timeinterval.TimeInterval {
 		return timeinterval.TimeInterval{Times: []timeinterval.TimeRange{{StartMinute: from * 60, EndMinute: to * 60}}}
@@ -451,6 +456,7 @@ func TestLimits(t *testing.T) {
 	})
 }
 
+// TestCluster checks the guards that decide whether the cluster is healthy and stable.
 func TestCluster(t *testing.T) {
 	version := func(v string, more ...func(*fixture)) func(*fixture) {
 		return func(f *fixture) {
@@ -674,7 +680,7 @@ func TestCluster(t *testing.T) {
 			guard:  "stable",
 			name:   "restarted member",
 			change: func(f *fixture) { f.endpoint(4).Process.Started = noon.Add(-5 * time.Minute) },
-			want:   "m4 was started 4m59s ago",
+			want:   "m4 was started 4m59s ago", // m4's clock may be a second behind
 			after:  5*time.Minute + time.Second,
 		},
 

@@ -16,7 +16,8 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// takeoverTime is how long a replica waits for the leader to act on NOSPACE before it takes over.
+	// takeoverTime is how long a replica waits for the elected replica to act on a NOSPACE alarm before taking
+	// over.
 	takeoverTime = 15 * time.Second
 )
 
@@ -29,7 +30,7 @@ func checkPaused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 	return nil
 }
 
-// checkState refuses if runs cannot be stored, because every change must be recorded.
+// checkState refuses if runs cannot be stored, since every change must be recorded.
 func checkState(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Ledger.Fault != nil {
 		return remediate.Refuse("state cannot be read or written: %v", c.Ledger.Fault)
@@ -37,9 +38,9 @@ func checkState(_ context.Context, c *remediate.RunContext, _ *remediate.Step) e
 	return nil
 }
 
-// checkElection allows only the elected replica to start runs for alerts. From its first step on, a run is
-// protected by its lock instead. Under NOSPACE etcd grants no leases, so a replica also acts if there is
-// no leader, or if the leader is inactive.
+// checkElection allows only the elected replica to start alert-triggered runs. Once a run has taken a step, it
+// is protected by its lock instead. etcd grants no leases during a NOSPACE alarm, so any replica may act
+// during the alarm if none has been elected or the elected replica is idle.
 func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	byOperator := c.Run.Manual() || c.Run.Trigger.By != ""
 	dryRun := c.Run.Mode == config.ModePlan
@@ -60,7 +61,8 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
 	}
 
-	// The leader counts as idle since the alert, the start of the outage or its last progress, whichever is latest.
+	// Measure the elected replica's idle time from the alert, the start of the outage, or the last sign of
+	// progress, whichever is latest.
 	candidates := []time.Time{c.Run.AcceptedAt, c.History.LastWritable(), c.History.LastActivity()}
 	idleSince := slices.MaxFunc(candidates, time.Time.Compare)
 	if c.Outage && c.Now().Sub(idleSince) >= takeoverTime {
@@ -70,16 +72,19 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 	return remediate.RefuseFor(shortRetryDelay, "%s %s", StandbyReason, leader)
 }
 
-// StandbyReason is the prefix of the refusal with which a replica leaves an alert to the leader.
+// StandbyReason is the prefix of the refusal that a standby replica returns when it leaves an alert to the
+// elected replica.
 const StandbyReason = "this process is not the leader; alerts are handled by"
 
-// checkWindow refuses runs for alerts outside the configured time windows. Manual runs are always allowed.
+// checkWindow refuses alert-triggered runs outside the configured time windows. Manual runs are always
+// allowed.
 func (o Options) checkWindow(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	if len(o.Windows) == 0 || c.Run.Manual() || o.inWindow(now) {
 		return nil
 	}
 
+	// Find the next window by trying each minute. Eight days are enough for any weekly schedule.
 	const lookahead = 8 * day
 	nextMinute := now.Truncate(time.Minute).Add(time.Minute)
 	for next := nextMinute; next.Sub(now) < lookahead; next = next.Add(time.Minute) {
@@ -105,7 +110,7 @@ func checkBreaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step)
 	return nil
 }
 
-// checkCooldown refuses until the policy's cooldown has passed since the last run that changed something.
+// checkCooldown refuses until the policy's cooldown has passed since the last run that changed the cluster.
 func checkCooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), time.Time{})
 	if len(runs) == 0 || ignoresCooldown(c.Run) {
@@ -148,8 +153,9 @@ func checkBudget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 	}
 
 	if len(runs) >= limit {
-		// The count drops below the limit when this run is more than a day old.
-		left := runs[len(runs)-limit].Add(day).Sub(now)
+		// runs is sorted oldest first, so the count drops below the limit once blockingRun is a day old.
+		blockingRun := runs[len(runs)-limit]
+		left := blockingRun.Add(day).Sub(now)
 		return remediate.RefuseFor(left,
 			"%d of %d runs have been used in the last 24 hours (max_runs_per_day, --max-runs-per-day); the next run is allowed in %s",
 			len(runs), limit, round(left))

@@ -11,10 +11,13 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// TestOutage checks how problems that refuse maintenance are treated under NOSPACE. Only those that are worse
-// than the outage still refuse.
+// TestOutage checks how the guards treat problems during a NOSPACE alarm. Every case blocks maintenance, but
+// only problems that are worse than the outage also block a recovery.
 func TestOutage(t *testing.T) {
+	// warning stands for VerdictAllow with a reason.
 	const warning = "warn"
+	// At the assumed rate, defragmenting this many bytes takes 78 seconds, which exceeds maxSurvivablePause.
+	const hugeDatabase = 7_800_000_000
 
 	for _, test := range []struct {
 		guard  string
@@ -102,14 +105,14 @@ func TestOutage(t *testing.T) {
 			guard:  "max_pause",
 			name:   "pause is too long",
 			want:   warning,
-			change: func(f *fixture) { f.endpoint(2).Status.DBInUse = 7_800_000_000 },
+			change: func(f *fixture) { f.endpoint(2).Status.DBInUse = hugeDatabase },
 		},
 		{
 			guard: "max_pause",
-			name:  "the quorum needs the member",
+			name:  "the member is needed for quorum",
 			want:  remediate.VerdictRefuse,
 			change: func(f *fixture) {
-				f.endpoint(2).Status.DBInUse = 7_800_000_000
+				f.endpoint(2).Status.DBInUse = hugeDatabase
 				f.fail(3)
 			},
 		},
@@ -132,7 +135,7 @@ func TestOutage(t *testing.T) {
 			want:  warning,
 			change: func(f *fixture) {
 				f.elect("r2")
-				f.activity = noon.Add(-15 * time.Second)
+				f.activity = noon.Add(-15 * time.Second) // exactly takeoverTime
 			},
 		},
 		{

@@ -21,11 +21,11 @@ import (
 	"github.com/etcdops/etcdops/remediate/events"
 )
 
-// minVoters is the size of the smallest cluster that keeps its quorum while one voter is out of service.
+// minVoters is the size of the smallest cluster that keeps quorum while one voter is out of service.
 const minVoters = 3
 
-// checkVoterCount refuses to interrupt a member or move leadership if there are fewer than three voters, because
-// the cluster would be unavailable in the meantime.
+// checkVoterCount refuses to interrupt a member or transfer leadership in a cluster with fewer than three
+// voters, which would be unavailable during the step.
 func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Observation.Voters()); n < minVoters && !c.Policy.AllowSmallCluster {
 		return remediate.Refuse(
@@ -36,8 +36,8 @@ func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.St
 	return nil
 }
 
-// checkPermission refuses if the etcd user lacks the root role, so that a run does not fail halfway. It
-// only applies before the first step, and not to a rescue snapshot.
+// checkPermission refuses if the etcd user lacks the root role, which would make the run fail partway through.
+// It applies only before the first step and never to a rescue snapshot.
 func checkPermission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	m, ok := c.Observation.MemberForReads()
 	started := len(c.Run.Steps) > 0
@@ -89,7 +89,7 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 		return checkDisarm(c, s)
 	}
 
-	// Only the defrag action is refused. In a recovery, the disarm step is checked instead.
+	// Only the defrag action is refused here. For a recovery, the quota is checked at the disarm step instead.
 	if s.MemberID == "" || c.Policy.Action != config.ActionDefrag {
 		return nil
 	}
@@ -108,8 +108,8 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 	return nil
 }
 
-// checkDisarm requires every reachable database to be well below the lowest quota. A manual run only
-// gets a warning if a database is just below the quota, or if the quota is unknown.
+// checkDisarm requires every reachable database to be well below the lowest quota. If a database is just below
+// the quota or the quota is unknown, a manual run gets a warning instead of a refusal.
 func checkDisarm(c *remediate.RunContext, s *remediate.Step) error {
 	reachable := c.Observation.Reachable()
 
@@ -160,14 +160,14 @@ const (
 	// maxSurvivablePause is the longest pause that a member is assumed to survive. kubeadm's liveness probe
 	// kills etcd after 80 seconds.
 	maxSurvivablePause = 75 * time.Second
-	// assumedDefragRate is used until a rate has been measured, in bytes per second.
+	// assumedDefragRate is the rate, in bytes per second, that is assumed until the run has measured one.
 	assumedDefragRate = 100e6
-	// minMeasuredSize is the smallest database whose defragmentation gives a meaningful rate, in bytes.
+	// minMeasuredSize is the smallest database size, in bytes, that yields a meaningful defragmentation rate.
 	minMeasuredSize = 16 << 20
 )
 
-// slowestDefragRate returns the rate of the run's slowest defragmentation in bytes per second, and the
-// member on which it was measured. The rate is 0 if the run has not measured one yet.
+// slowestDefragRate returns the rate of the run's slowest defragmentation, in bytes per second, along with the
+// member on which it was measured. The rate is 0 if the run has no measurement yet.
 func slowestDefragRate(run *remediate.Run) (rate float64, member string) {
 	for _, s := range run.Steps {
 		if s.Action != remediate.StepDefrag || !s.Done() {
@@ -186,8 +186,8 @@ func slowestDefragRate(run *remediate.Run) (rate float64, member string) {
 	return rate, member
 }
 
-// expectedDefragRate returns the expected rate of the next defragmentation in bytes per second, and a text that
-// also states where the rate comes from, such as "an assumed 95 MiB/s".
+// expectedDefragRate returns the expected rate of the next defragmentation, in bytes per second, along with a
+// description of the rate and its source, such as "an assumed 95 MiB/s".
 func expectedDefragRate(run *remediate.Run) (rate float64, text string) {
 	if measured, member := slowestDefragRate(run); measured != 0 {
 		return measured, fmt.Sprintf("%s/s, as measured on %s", display.Size(measured), member)
@@ -195,8 +195,8 @@ func expectedDefragRate(run *remediate.Run) (rate float64, text string) {
 	return assumedDefragRate, fmt.Sprintf("an assumed %s/s", display.Size(float64(assumedDefragRate)))
 }
 
-// checkMaxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
-// During an outage it only warns, unless a liveness probe might kill a member that the quorum depends on.
+// checkMaxPause refuses to defragment a member that would be unresponsive for longer than max_pause. During an
+// outage, it only warns, unless a liveness probe might kill a member that is needed for quorum.
 func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Tentative {
 		return nil
@@ -232,8 +232,8 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 	}
 }
 
-// checkEncryption refuses a plan if every value on the first page of events is encrypted at rest. This is
-// only an early check, because the step that deletes events examines each value.
+// checkEncryption refuses a plan if every value on the first page of events is encrypted at rest. The check
+// only serves to fail early; the step that deletes events examines every value.
 func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, ok := c.Observation.MemberForReads()
 	if !s.Tentative || !ok {
@@ -273,8 +273,8 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 		return nil
 	}
 
-	// Do not delay a recovery by verifying snapshots in advance. That can take minutes, and the recovery
-	// may finish without deleting anything.
+	// Do not delay a recovery by verifying snapshots in advance. Verification can take minutes, and the
+	// recovery may finish without deleting anything.
 	planningRecovery := s.Tentative && c.Outage && c.Observation.NoSpace()
 	if planningRecovery {
 		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, but no snapshot directory is configured",
@@ -289,7 +289,7 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 	return nil
 }
 
-// checkSnapshotStore refuses to write a snapshot that its store would ignore, or that would fill the disk.
+// checkSnapshotStore refuses to write a snapshot that its store would ignore or that would fill the disk.
 func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if c.Rescues() && c.RescueDirectory() != "" {
 		return checkRescueDirectory(c, s)
@@ -316,7 +316,7 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 		return err
 	}
 
-	// Require twice the database size, so that the snapshot does not fill the disk.
+	// Require twice the database size so that the snapshot does not fill the disk.
 	if need := 2 * float64(s.BeforeBytes); free < need {
 		return remediate.Refuse("%s has %s free, but a snapshot of %s needs %s",
 			dir, display.Size(free), s.Member, display.Size(need))
@@ -327,8 +327,8 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 // twoWALFiles is the size of two write-ahead log files, in bytes.
 const twoWALFiles = 128e6
 
-// checkRescueDirectory refuses unless the snapshot leaves enough room for a survivor that shares the disk.
-// The survivor needs space for its write-ahead log, and for a database that a new leader may send it.
+// checkRescueDirectory refuses unless the snapshot leaves enough room for a survivor that shares the disk. The
+// survivor needs space for its write-ahead log and for any database that a new leader sends it.
 func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	dir := c.RescueDirectory()
 	existing := remediate.ExistingAncestor(dir)
@@ -348,7 +348,7 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 		return err
 	}
 
-	// The size counts twice: once for the snapshot, and once for the database from a new leader.
+	// The size counts twice: once for the snapshot and once for a database sent by a new leader.
 	if need := 2*float64(size) + min(walReserve(volume), twoWALFiles); free < need {
 		return remediate.Refuse("%s has %s free, but a rescue snapshot of %s needs %s to avoid filling the disk; "+
 			"free some space or run `etcd_remediator run snapshot --backup.path=DIR`",

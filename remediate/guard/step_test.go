@@ -22,6 +22,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
+// TestStep checks the guards that decide whether a particular defragmentation is safe and useful.
 func TestStep(t *testing.T) {
 	inUse := func(n int64) func(*fixture) { return func(f *fixture) { f.endpoint(2).Status.DBInUse = n } }
 	nearQuota := func(f *fixture) {
@@ -29,6 +30,7 @@ func TestStep(t *testing.T) {
 		f.endpoint(2).Quota = 1000 * mib
 	}
 
+	// afterDefrags adds finished defragmentations of m3 to the run, one for each duration in seconds.
 	afterDefrags := func(size int64, seconds ...int) func(*fixture) {
 		return func(f *fixture) {
 			for _, n := range seconds {
@@ -115,7 +117,7 @@ func TestStep(t *testing.T) {
 	})
 }
 
-// TestDiskQuery checks that only a series that clearly belongs to m2 counts as its free space.
+// TestDiskQuery checks that a series counts as m2's free space only if it clearly belongs to m2.
 func TestDiskQuery(t *testing.T) {
 	const byMount = `node_filesystem_avail_bytes{mountpoint="/var/lib/etcd"} > 3e9`
 	const noSeries = "returns no positive value for m2"
@@ -229,7 +231,7 @@ func etcdSnapshot(t *testing.T) []byte {
 	return content
 }
 
-// newStore returns a store with a snapshot of revision 84.
+// newStore returns a store that holds one snapshot, a.db, which is at revision 84 and has the given age.
 func newStore(t *testing.T, age time.Duration, damaged bool) *backup.Store {
 	t.Helper()
 	content := etcdSnapshot(t)
@@ -255,8 +257,11 @@ func newStore(t *testing.T, age time.Duration, damaged bool) *backup.Store {
 // snapshotMember is the ID of the member in the snapshot that newStore writes.
 const snapshotMember = 0xae97826a0762107c
 
+// TestSnapshot checks which snapshots satisfy require_snapshot.
 func TestSnapshot(t *testing.T) {
-	pruning := func(more func(*fixture), stores ...*backup.Store) func(*fixture) {
+	// pruning sets up a prune step that requires a snapshot from one of the stores and then applies the given
+	// change.
+	pruning := func(change func(*fixture), stores ...*backup.Store) func(*fixture) {
 		return func(f *fixture) {
 			f.step.Action = remediate.StepPrune
 			f.Policy.RequireSnapshot = 24 * time.Hour
@@ -264,7 +269,7 @@ func TestSnapshot(t *testing.T) {
 			f.Backups = stores
 			f.Observation.At = time.Now()
 			f.endpoint(1).List.Members[3].ID = snapshotMember
-			more(f)
+			change(f)
 		}
 	}
 
@@ -347,7 +352,7 @@ func TestSnapshot(t *testing.T) {
 	})
 }
 
-// TestSnapshotList checks that a store's listing is reused for a while if it has a usable snapshot.
+// TestSnapshotList checks that a store's listing is reused briefly if it includes a usable snapshot.
 func TestSnapshotList(t *testing.T) {
 	f := newFixture()
 	store := newStore(t, time.Hour, false)
@@ -359,9 +364,9 @@ func TestSnapshotList(t *testing.T) {
 	f.endpoint(1).List.Members[3].ID = snapshotMember
 	f.Now = func() time.Time { return now }
 
-	stopped, cancel := context.WithCancel(t.Context())
+	canceledCtx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if reason, _ := f.refusal(stopped, "snapshot"); reason == "" {
+	if reason, _ := f.refusal(canceledCtx, "snapshot"); reason == "" {
 		t.Error("allowed although the store could not be listed")
 	}
 
