@@ -115,8 +115,10 @@ func knownMetrics(t *testing.T, m mixin) map[string]bool {
 	files, err := filepath.Glob(filepath.Join("testdata", "*.txt"))
 	must(t, err)
 	for _, file := range files {
-		for name := range strings.FieldsSeq(read(t, "test", "mixin", file)) {
-			names[name] = true
+		for line := range strings.Lines(read(t, "test", "mixin", file)) {
+			if !strings.HasPrefix(line, "#") {
+				names[strings.TrimSpace(line)] = true
+			}
 		}
 	}
 
