@@ -271,10 +271,14 @@ func (r *Request) decode(body []byte) {
 }
 
 // addDelete records the deletion of a Kubernetes key, along with the mod revision that conditions require the
-// key to have. It ignores other keys, such as those of the election.
+// key to have. It ignores other keys, such as those of the election. A range that includes Kubernetes keys is
+// recorded as an unconditional deletion of its first key.
 func (r *Request) addDelete(op *pb.DeleteRangeRequest, conditions []*pb.Compare) {
 	key := string(op.GetKey())
-	if !strings.HasPrefix(key, registry) {
+	end := string(op.GetRangeEnd())
+	reachesRegistry := end == "\x00" || end > registry // "\x00" is the end of the keyspace
+	spansRegistry := key < registry && reachesRegistry
+	if !strings.HasPrefix(key, registry) && !spansRegistry {
 		return
 	}
 
@@ -284,6 +288,9 @@ func (r *Request) addDelete(op *pb.DeleteRangeRequest, conditions []*pb.Compare)
 	}
 
 	r.Deletes[key] = 0
+	if end != "" {
+		return
+	}
 	for _, condition := range conditions {
 		if string(condition.GetKey()) == key && condition.GetResult() == pb.Compare_EQUAL {
 			r.Deletes[key] = condition.GetModRevision()
