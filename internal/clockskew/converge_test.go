@@ -8,7 +8,14 @@ import (
 	"time"
 )
 
-// TestConvergence verifies that the error is half a second after one sample, and below 10ms after nine.
+const (
+	// maxPPM is the highest drift that the estimator allows for, in parts per million.
+	maxPPM = 100
+	// samplesToConverge is how many samples it takes to narrow the error to less than 10ms.
+	samplesToConverge = 9
+)
+
+// TestConvergence verifies that the error is half a second after one sample and below 10ms after nine.
 func TestConvergence(t *testing.T) {
 	t.Parallel()
 
@@ -17,7 +24,7 @@ func TestConvergence(t *testing.T) {
 		for seed := range uint64(300) {
 			sim := newSimulation(seed, true)
 			sim.maxWakeupDelay = time.Millisecond
-			sim.changeServerClock(0, sim.randomDuration(-10*time.Minute, 10*time.Minute), sim.randomDrift(100))
+			sim.changeServerClock(0, sim.randomDuration(-10*time.Minute, 10*time.Minute), sim.randomDrift(maxPPM))
 
 			var e Estimator
 			offset, maxError := sampleOnce(t, sim, &e)
@@ -25,11 +32,13 @@ func TestConvergence(t *testing.T) {
 				t.Fatalf("seed %d: the error after one sample is %v, want about 500ms", seed, maxError)
 			}
 
-			for range 8 {
+			for range samplesToConverge - 1 {
 				sim.now += interval
 				offset, maxError = sampleOnce(t, sim, &e)
 			}
-			if max(maxError, (offset-sim.trueOffset()).Abs()) >= 10*time.Millisecond {
+
+			actualError := (offset - sim.trueOffset()).Abs()
+			if max(maxError, actualError) >= 10*time.Millisecond {
 				t.Fatalf("seed %d, every %v: got %v ± %v after 9 samples, want %v", seed, interval, offset, maxError, sim.trueOffset())
 			}
 			worst = max(worst, maxError)
@@ -39,7 +48,7 @@ func TestConvergence(t *testing.T) {
 	}
 }
 
-// sampleOnce takes a sample at the time that the estimator suggests, and returns the new estimate.
+// sampleOnce takes a sample at the time that the estimator suggests and returns the new estimate.
 func sampleOnce(t *testing.T, sim *simulation, e *Estimator) (offset, maxError time.Duration) {
 	t.Helper()
 
@@ -60,8 +69,8 @@ type schedule struct {
 	maxWakeupDelay time.Duration
 }
 
-// TestSteadyState verifies that the error stays small after it has converged. It would jump back to half
-// a second if a bound reached maxBoundAge without being confirmed.
+// TestSteadyState verifies that the error stays small after it has converged. The error would jump back to
+// half a second if a bound reached maxBoundAge without being confirmed.
 func TestSteadyState(t *testing.T) {
 	t.Parallel()
 
@@ -108,21 +117,22 @@ func TestSteadyState(t *testing.T) {
 	}
 }
 
-// worstSteadyError returns the largest error during the 500 samples that follow the first 9. The error is
-// measured just before each sample, when it is at its highest.
+// worstSteadyError returns the largest error during the 500 samples that follow convergence. The error is
+// measured just before each sample, when it peaks.
 func worstSteadyError(t *testing.T, seed uint64, s schedule) (worst time.Duration) {
 	t.Helper()
 
-	sim := newSimulation(seed, seed%2 == 0)
+	isMonotonic := seed%2 == 0
+	sim := newSimulation(seed, isMonotonic)
 	sim.maxWakeupDelay = s.maxWakeupDelay
 
 	// The maximum drift keeps the true offset at one of the bounds. Every fourth seed varies the drift.
-	drifts := []int64{-100, 0, 100, sim.randomDrift(100)}
+	drifts := []int64{-maxPPM, 0, maxPPM, sim.randomDrift(maxPPM)}
 	variesDrift := seed%4 == 3
 	sim.changeServerClock(0, sim.randomDuration(-time.Second, time.Second), drifts[seed%4])
 
 	var e Estimator
-	for n := 1; n <= 509; n++ {
+	for n := 1; n <= samplesToConverge+500; n++ {
 		sampleOnce(t, sim, &e)
 		sim.now += sim.randomDuration(s.minInterval, s.maxInterval)
 
@@ -130,19 +140,20 @@ func worstSteadyError(t *testing.T, seed uint64, s schedule) (worst time.Duratio
 		if (offset - sim.trueOffset()).Abs() > maxError {
 			t.Fatalf("seed %d: got %v ± %v after %d samples, want %v", seed, offset, maxError, n, sim.trueOffset())
 		}
-		if n >= 9 {
+		if n >= samplesToConverge {
 			worst = max(worst, maxError)
 		}
 
 		if variesDrift && n%50 == 0 {
-			sim.changeServerClock(sim.now, 0, sim.randomDrift(100))
+			sim.changeServerClock(sim.now, 0, sim.randomDrift(maxPPM))
 		}
 	}
 	return worst
 }
 
-// TestStep verifies that the estimate is correct again within 12 samples after a step of the server's
-// clock, and is never wrong after a step of the local clock. In both cases, the error must shrink again.
+// TestStep verifies that the estimate is correct again within 12 samples after the server's clock is
+// stepped, and that stepping the local clock never makes it wrong. In both cases, the error must shrink
+// again.
 func TestStep(t *testing.T) {
 	t.Parallel()
 
@@ -186,15 +197,17 @@ func TestStep(t *testing.T) {
 	}
 }
 
-// samplesToRecover steps the local or the server's clock. It returns the number of samples until the true
-// offset stays within the bounds, and until the error also stays below 10ms.
+// samplesToRecover steps either the local clock or the server's clock. correct is the number of samples
+// until the true offset stays within the bounds, and precise is the number until the error also stays below
+// 10ms.
 func samplesToRecover(t *testing.T, seed uint64, by time.Duration, local bool) (correct, precise int) {
 	t.Helper()
 
 	sim := newSimulation(seed, true)
-	ppm := sim.randomDrift(100)
+	ppm := sim.randomDrift(maxPPM)
 	sim.changeServerClock(0, sim.randomDuration(-time.Second, time.Second), ppm)
 
+	// Let the estimate converge. The number of samples varies so that the step hits bounds of different ages.
 	var e Estimator
 	for range 15 + sim.rng.IntN(15) {
 		sampleOnce(t, sim, &e)
@@ -226,8 +239,8 @@ func samplesToRecover(t *testing.T, seed uint64, by time.Duration, local bool) (
 func TestRejectedSamples(t *testing.T) {
 	t.Parallel()
 
-	monotonic := newSimulation(1, true).start
-	year9999 := epoch.AddDate(7973, 0, 0)
+	monotonic := newSimulation(1, true).start // a time with a monotonic reading
+	year9999 := epoch.AddDate(9999-epoch.Year(), 0, 0)
 	samples := map[string]sample{
 		"received before sent":   {sent: epoch, received: epoch.Add(-time.Second), date: epoch},
 		"stepped back in flight": {sent: monotonic, received: stepWall(monotonic.Add(time.Millisecond), -time.Hour), date: epoch},

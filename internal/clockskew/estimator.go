@@ -8,8 +8,9 @@
 //
 //	Date - received < offset < Date + 1s - sent
 //
-// A request that is in flight when the server's clock ticks to the next second halves the possible range,
-// down to about one round-trip time. The package does no I/O and never reads the clock itself.
+// A request that is in flight when the server's clock ticks to the next second halves the range of possible
+// offsets. Repeating this narrows the range to about one round-trip time. The package does no I/O and never
+// reads the clock itself.
 package clockskew
 
 import (
@@ -19,10 +20,10 @@ import (
 
 const (
 	// maxBoundAge is the number of samples after which a bound is discarded unless a newer sample has
-	// confirmed it. This is how steps of the server's clock are detected.
+	// confirmed it. Discarding old bounds lets the estimate follow a step in the server's clock.
 	maxBoundAge = 12
-	// widenAfter is the number of samples after which an unconfirmed bound is widened, so that the next
-	// samples test the bound again. The amount doubles with each further sample.
+	// widenAfter is the number of samples after which an unconfirmed bound is widened so that the next
+	// samples retest it. The bound is widened twice as much with each further sample.
 	widenAfter = 7
 	// timerSlack is how late a sleeping caller is expected to wake up.
 	timerSlack = time.Millisecond
@@ -31,8 +32,8 @@ const (
 	driftDivisor = 10_000
 	// maxRoundTrip is the longest round-trip time of a valid sample.
 	maxRoundTrip = time.Minute
-	// maxOffset rejects implausible dates. A wrong clock may show 1970 or 2038, but not year 1 or 9999.
-	// It also stays within the 292 years that a time.Duration can hold.
+	// maxOffset is the largest plausible offset. A wrong clock may show 1970 or 2038, but not the year 1 or
+	// 9999. The limit also keeps offsets within the 292 years that a time.Duration can hold.
 	maxOffset = 100 * 365 * 24 * time.Hour
 )
 
@@ -40,16 +41,16 @@ const (
 // safe for concurrent use.
 type Estimator struct {
 	asOf      time.Time     // when the latest sample was received; zero before the first
-	lo        time.Duration // lower bound of the offset at asOf
-	hi        time.Duration // upper bound of the offset at asOf
+	lo        time.Duration // lower bound on the offset at asOf
+	hi        time.Duration // upper bound on the offset at asOf
 	loAge     int           // samples since lo was last confirmed
 	hiAge     int           // samples since hi was last confirmed
-	roundTrip time.Duration // recent round-trip time, smoothed against single slow responses
+	roundTrip time.Duration // recent round-trip time, smoothed to dampen isolated slow responses
 }
 
-// Add adds a sample, which consists of the time when a request was sent, the time when its response was
-// received, and the response's Date header. sent and received should come from time.Now, because their
-// monotonic readings distinguish steps of the local clock from steps of the server's clock.
+// Add adds a sample, which consists of a request's send time, the response's arrival time, and the
+// response's Date header. sent and received should come from time.Now because monotonic readings are needed
+// to tell whether the local clock or the server's clock was stepped.
 //
 // Add returns an error and ignores the sample if its times are implausible.
 func (e *Estimator) Add(sent, received, date time.Time) error {
@@ -66,6 +67,7 @@ func (e *Estimator) Add(sent, received, date time.Time) error {
 		return fmt.Errorf("invalid server time: the year is %d, but the local year is %d", date.Year(), received.Year())
 	}
 
+	// Apply the inequality from the package comment, allowing for drift during the request.
 	drift := maxDrift(roundTrip)
 	lo := offset - drift
 	hi := offset + time.Second + roundTrip + drift
@@ -76,9 +78,9 @@ func (e *Estimator) Add(sent, received, date time.Time) error {
 
 	oldLo, oldHi := e.boundsAt(received)
 	e.asOf = received
-	e.roundTrip = min(roundTrip, 2*e.roundTrip) // one slow response can at most double it
+	e.roundTrip = min(roundTrip, 2*e.roundTrip) // one slow response can at most double the estimate
 
-	// An upper bound of the offset is a lower bound of the negated offset.
+	// An upper bound on the offset is a lower bound on the negated offset, so mergeLowerBound handles both.
 	e.lo, e.loAge = e.mergeLowerBound(lo, oldLo, e.loAge+1)
 	e.hi, e.hiAge = e.mergeLowerBound(-hi, -oldHi, e.hiAge+1)
 	e.hi = -e.hi
@@ -90,8 +92,8 @@ func (e *Estimator) Add(sent, received, date time.Time) error {
 	return nil
 }
 
-// mergeLowerBound combines the lower bound from a new sample with an old one of the given age. It returns
-// the resulting bound and its age.
+// mergeLowerBound combines the lower bound from a new sample with the previous lower bound, which is age
+// samples old. It returns the resulting bound and its age.
 func (e *Estimator) mergeLowerBound(sample, old time.Duration, age int) (time.Duration, int) {
 	if sample >= old || age >= maxBoundAge {
 		return sample, 0
@@ -103,8 +105,9 @@ func (e *Estimator) mergeLowerBound(sample, old time.Duration, age int) (time.Du
 	return old, age
 }
 
-// boundsAt returns the bounds of the offset at a later time. Drift widens both bounds, and a step of the
-// local clock since the latest sample widens one of them.
+// boundsAt returns the bounds on the offset at a time after the latest sample. Drift widens both bounds. If
+// the local clock has been stepped forward, the lower bound also drops by the size of the step, and a
+// backward step raises the upper bound likewise.
 func (e *Estimator) boundsAt(now time.Time) (lo, hi time.Duration) {
 	monotonic := now.Sub(e.asOf)
 	wall := wallSub(now, e.asOf)
@@ -112,7 +115,7 @@ func (e *Estimator) boundsAt(now time.Time) (lo, hi time.Duration) {
 	// The monotonic clock stops while the machine is suspended, but the clocks keep drifting.
 	drift := maxDrift(max(monotonic.Abs(), wall))
 
-	// The wall clock follows a step of the local clock, whereas the monotonic clock does not.
+	// The wall clock is affected by a step, but the monotonic clock is not.
 	step := wall - monotonic
 	step = min(max(step, -maxOffset), maxOffset) // prevents an overflow below
 
@@ -125,8 +128,8 @@ func (e *Estimator) boundsAt(now time.Time) (lo, hi time.Duration) {
 // first sample.
 //
 // The true offset is within maxError of the result, provided that the clocks drift by at most 100 ppm.
-// After a step of the server's clock, this holds again within 12 samples. A step of the local clock
-// increases maxError immediately, if the times have monotonic readings.
+// If the server's clock is stepped, the guarantee holds again within 12 samples. If the local clock is
+// stepped, maxError increases immediately, as long as the times have monotonic readings.
 func (e *Estimator) Estimate(now time.Time) (offset, maxError time.Duration, ok bool) {
 	if e.asOf.IsZero() {
 		return 0, 0, false
@@ -134,7 +137,8 @@ func (e *Estimator) Estimate(now time.Time) (offset, maxError time.Duration, ok 
 
 	lo, hi := e.boundsAt(now)
 	width := hi - lo
-	return lo + width/2, (width + 1) / 2, true
+	halfWidthRoundedUp := (width + 1) / 2
+	return lo + width/2, halfWidthRoundedUp, true
 }
 
 // Next returns the best time for the next request, which is less than a second after now. If the estimate
@@ -145,7 +149,7 @@ func (e *Estimator) Next(now time.Time) time.Time {
 		return now
 	}
 
-	// phase is how far into its current second the server would be on receiving a request sent now.
+	// phase is the fractional second that the server's clock would show when a request sent now arrives.
 	phase := (time.Duration(now.Nanosecond()) + offset%time.Second + e.roundTrip/2) % time.Second
 	return now.Add((time.Second - phase) % time.Second)
 }

@@ -28,7 +28,7 @@ type segment struct {
 	ppm    int64
 }
 
-// step is a jump of a clock.
+// step is a sudden change in a clock's time.
 type step struct {
 	at time.Duration
 	by time.Duration
@@ -41,7 +41,7 @@ type sample struct {
 	date     time.Time
 }
 
-// epoch is a fixed wall time, so that a run depends only on its seed.
+// epoch is a fixed wall time so that a run depends only on its seed.
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // newSimulation returns a simulation that starts at a random fraction of a second after epoch.
@@ -61,8 +61,8 @@ func (sim *simulation) randomDuration(lo, hi time.Duration) time.Duration {
 	return lo + time.Duration(sim.rng.Int64N(int64(hi-lo)+1))
 }
 
-// randomDrift returns a drift from -maxPPM to maxPPM, inclusive.
-func (sim *simulation) randomDrift(maxPPM int64) int64 { return sim.rng.Int64N(2*maxPPM+1) - maxPPM }
+// randomDrift returns a drift from -limit to limit ppm, inclusive.
+func (sim *simulation) randomDrift(limit int64) int64 { return sim.rng.Int64N(2*limit+1) - limit }
 
 // latency returns a round-trip time of 0.2ms to 1ms, split randomly between the two directions.
 func (sim *simulation) latency() (there, back time.Duration) {
@@ -71,7 +71,7 @@ func (sim *simulation) latency() (there, back time.Duration) {
 	return there, roundTrip - there
 }
 
-// changeServerClock makes the server's clock jump at the given time, and then drift at a new rate.
+// changeServerClock makes the server's clock jump at the given time and then drift at a new rate.
 func (sim *simulation) changeServerClock(at, jump time.Duration, ppm int64) {
 	sim.server = append(sim.server, segment{start: at, offset: sim.serverOffset(at) + jump, ppm: ppm})
 }
@@ -105,7 +105,7 @@ func (sim *simulation) localOffset(at time.Duration) time.Duration {
 	return sum
 }
 
-// trueOffset returns the server's wall clock minus the local wall clock, right now.
+// trueOffset returns the server's wall clock minus the local wall clock at sim.now.
 func (sim *simulation) trueOffset() time.Duration {
 	return sim.serverOffset(sim.now) - sim.localOffset(sim.now)
 }
@@ -119,7 +119,7 @@ func (sim *simulation) localTime(at time.Duration) time.Time {
 	return t.Add(sim.localOffset(at))
 }
 
-// request simulates a request, and advances sim.now to the arrival of the response.
+// request simulates a request and advances sim.now to the arrival of the response.
 func (sim *simulation) request() sample {
 	there, back := sim.latency()
 	sent := sim.now
@@ -147,8 +147,8 @@ func (sim *simulation) sleepUntilNext(t testing.TB, e *Estimator) {
 }
 
 // stepWall moves the wall clock reading of t without changing its monotonic reading, which t must have.
-// Package time always moves both, so this depends on the memory layout of time.Time. TestStepWall
-// verifies that it still works.
+// Package time always moves both, so stepWall has to rely on the memory layout of time.Time. TestStepWall
+// detects a change in that layout.
 func stepWall(t time.Time, by time.Duration) time.Time {
 	type layout struct {
 		wall uint64

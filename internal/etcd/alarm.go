@@ -15,14 +15,14 @@ import (
 var errNoVoter = errors.New("no voting member is responding")
 
 // alarmText matches an AlarmMember in protobuf's text format. The spacing varies by version (3.7 prints
-// two spaces) and by build, but the field order is fixed. A member ID of 0 is omitted, which happens
-// when etcd cannot attribute a corruption to a member.
+// two spaces) and by build, but the field order is fixed. The member ID is omitted if it is 0, as it is
+// when etcd cannot attribute corruption to a specific member.
 var alarmText = regexp.MustCompile(`^\s*(?:memberID:\s*"?(\d+)"?[\s,]+)?alarm:\s*"?(NOSPACE|CORRUPT)"?\s*$`)
 
 // statusAlarms collects the alarms from the Status responses of all endpoints. Unlike AlarmList, Status
 // does not write a raft entry. If err is not nil, alarms may be incomplete.
 func statusAlarms(o *Observation) (alarms []Alarm, err error) {
-	voters := 0
+	voterResponded := false
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		if !e.Up() {
@@ -30,7 +30,7 @@ func statusAlarms(o *Observation) (alarms []Alarm, err error) {
 		}
 
 		if !e.Status.Learner {
-			voters++
+			voterResponded = true
 		}
 
 		for _, text := range e.Status.Errors {
@@ -45,7 +45,7 @@ func statusAlarms(o *Observation) (alarms []Alarm, err error) {
 		}
 	}
 
-	if voters == 0 {
+	if !voterResponded {
 		err = errNoVoter
 	}
 	return alarms, err

@@ -9,6 +9,7 @@ func TestParseAlarm(t *testing.T) {
 	noSpace := Alarm{MemberID: id, Type: AlarmNoSpace}
 	corrupt := Alarm{MemberID: id, Type: AlarmCorrupt}
 
+	// An empty Alarm means that the text must be rejected.
 	for text, want := range map[string]Alarm{
 		"memberID:10276657743932975437 alarm:NOSPACE ": noSpace, // 3.4 to 3.6
 		"memberID:10276657743932975437  alarm:NOSPACE": noSpace, // 3.7
@@ -16,7 +17,7 @@ func TestParseAlarm(t *testing.T) {
 		"alarm:CORRUPT ": {Type: AlarmCorrupt},
 		"memberID: 10276657743932975437\nalarm: NOSPACE\n":   noSpace,
 		`memberID:"10276657743932975437", alarm:"NOSPACE"`:   noSpace,
-		"memberID:18446744073709551616 alarm:NOSPACE ":       {}, // too large
+		"memberID:18446744073709551616 alarm:NOSPACE ":       {}, // the ID overflows a uint64
 		"memberID:8e9e05c52164694d alarm:NOSPACE ":           {},
 		"memberID:1 alarm:ONFIRE ":                           {},
 		"memberID:1 ":                                        {},
@@ -34,6 +35,7 @@ func TestParseAlarm(t *testing.T) {
 	}
 }
 
+// Alarms are deduplicated across endpoints. "no leader" is ignored, but any other text is an error.
 func TestStatusAlarms(t *testing.T) {
 	o := &Observation{Endpoints: []EndpointState{{Endpoint: Endpoint{URL: "a"}}, {Endpoint: Endpoint{URL: "b"}}}}
 	o.Endpoints[0].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "etcdserver: no leader"}

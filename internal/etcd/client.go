@@ -20,8 +20,8 @@ import (
 const (
 	// maxResponseBytes limits the size of a gRPC response.
 	maxResponseBytes = 1 << 20
-	// maxRangeBytes is the limit for responses that contain keys and values. By default, etcd limits a
-	// request, and therefore a value, to 1.5 MiB.
+	// maxRangeBytes replaces maxResponseBytes for responses that contain keys and values. By default, etcd
+	// limits a request, and therefore a value, to 1.5 MiB.
 	maxRangeBytes = 16 << 20
 
 	requestTimeout = 10 * time.Second
@@ -38,15 +38,15 @@ type Client struct {
 	dialer       *dialer
 	login        *login
 	advertisedBy uint64 // ID of the member that advertises the URL; 0 for a configured URL
-	pinned       bool   // connects only once, so that all requests reach the same member
-	// loginErr is the error from a pinned client's first login. It is kept because, without a quorum,
-	// every request would otherwise wait for another login to time out.
+	pinned       bool   // connects only once so that all requests reach the same member
+	// loginErr is the error from a pinned client's first login. Keeping the error spares each later request
+	// from waiting for another login to time out while quorum is lost.
 	loginErr error
 
 	metricsHTTP     *http.Client
-	clockHTTP       *http.Client // separate, because a clock sample that times out closes the connection
+	clockHTTP       *http.Client // separate because a timed-out clock sample closes its connection
 	httpURL         string       // base URL of /metrics
-	keepMetricsConn atomic.Bool  // keep the connection open, because /metrics is read regularly
+	keepMetricsConn atomic.Bool  // keep the connection open because /metrics is read regularly
 
 	mu     sync.Mutex
 	conn   *connection // nil before the first request
@@ -57,12 +57,12 @@ type Client struct {
 }
 
 // newClient returns a client that is not connected yet. validateAddress checks the addresses that a
-// discovered URL resolves to. It is nil for a configured URL.
+// discovered URL resolves to, and is nil for a configured URL.
 func (c *Cluster) newClient(url string, validateAddress func(netip.Addr) error) *Client {
 	d := &dialer{url: url, secrets: c.currentSecrets, validateAddress: validateAddress}
 	client := &Client{cluster: c, dialer: d, login: newLogin()}
 
-	// HTTP requests go to the endpoint itself, unless metrics_urls names another URL for it.
+	// HTTP requests go to the endpoint itself unless metrics_urls overrides the URL.
 	httpDialer := d
 	if metricsURL := c.cfg.MetricsURLs[url]; metricsURL != "" {
 		baseURL := strings.TrimSuffix(metricsURL, "/")
@@ -105,8 +105,8 @@ func (c *Client) connect() (*connection, error) {
 	return c.conn, nil
 }
 
-// canReuse reports whether the next request should use conn, which may be nil. A connection is replaced if
-// it is broken or the credentials have changed, unless the client is pinned to it.
+// canReuse reports whether the next request should use conn, which may be nil. A pinned client always
+// reuses its connection. Other clients reconnect if conn is broken or the credentials have changed.
 func (c *Client) canReuse(conn *connection, current *secrets) bool {
 	if conn == nil {
 		return false
@@ -182,9 +182,9 @@ func (c *Client) Close() {
 
 // Send sends a request that changes the cluster or takes a long time. Only package mutate may call it.
 //
-// The request is not retried, unless it was rejected because of an expired auth token. If the
-// connection is lost or ctx is done, the member may still execute the request, so the caller has to
-// check whether it took effect.
+// The request is not retried unless it was rejected because of an expired auth token. If the connection is
+// lost or ctx is done, the member may still execute the request, so the caller has to check whether it took
+// effect.
 //
 // If member is not 0, the request must reach that member. Send then opens a dedicated connection and
 // verifies which member responds. It returns ErrOtherMember if every attempt reaches a different member.
@@ -199,7 +199,7 @@ func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, meth
 		return client.send(ctx, method, f)
 	}
 
-	// A load balancer may choose a different member for the next connection.
+	// Retry on a new connection, which a load balancer may route to the right member.
 	const maxConnections = 10
 	for attempt := 1; ; attempt++ {
 		err := client.sendPinned(ctx, member, method, f)

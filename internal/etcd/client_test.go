@@ -34,7 +34,7 @@ func TestClientResponses(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.Version != "3.6.16" || s.ClusterID != 7 || s.MemberID != 1 || s.Revision != 42 {
-		t.Errorf("Status = %+v, want version 3.6.16, cluster 7, member 1 and revision 42", s)
+		t.Errorf("Status = %+v, want version 3.6.16, cluster 7, member 1, and revision 42", s)
 	}
 
 	for serverErr, want := range map[error]error{
@@ -45,7 +45,7 @@ func TestClientResponses(t *testing.T) {
 	} {
 		server.set(func() { server.hook = func(context.Context, string) error { return serverErr } })
 
-		err := client.Read(t.Context(), false, 1)
+		err := client.Read(t.Context(), serializableRead, 1)
 		e, ok := errors.AsType[*Error](err)
 		if !errors.Is(err, want) || !ok || !e.FromServer || e.Method != "Range" {
 			t.Errorf("Read = %#v, want %v", err, want)
@@ -53,7 +53,7 @@ func TestClientResponses(t *testing.T) {
 	}
 }
 
-// Requests share one connection, which the first request opens.
+// The first request opens a connection, and concurrent requests share it.
 func TestClientConnectsOnce(t *testing.T) {
 	server := startFake(t, nil)
 	client := newTestClient(t, config.Cluster{}, server.url())
@@ -105,7 +105,8 @@ func TestMemberRestarts(t *testing.T) {
 	}
 }
 
-// By default, clientv3 would retry these requests and hide the failures.
+// Each request of an observation is sent only once. By default, clientv3 would retry after a leader change
+// and hide the failure.
 func TestNoRequestIsRetried(t *testing.T) {
 	server := startFake(t, nil)
 	server.hook = func(context.Context, string) error { return rpctypes.ErrGRPCLeaderChanged }
@@ -114,6 +115,8 @@ func TestNoRequestIsRetried(t *testing.T) {
 	if _, err := scrape(t, c, longTimeout); !errors.Is(err, rpctypes.ErrLeaderChanged) {
 		t.Errorf("got %v, want %v", err, rpctypes.ErrLeaderChanged)
 	}
+
+	// An observation sends two Range requests: a linearizable read and a serializable read.
 	for method, want := range map[string]int{"Status": 1, "MemberList": 1, "Range": 2} {
 		if got := server.callCount(method); got != want {
 			t.Errorf("%d %s requests, want %d", got, method, want)
@@ -121,7 +124,8 @@ func TestNoRequestIsRetried(t *testing.T) {
 	}
 }
 
-// pausableProxy forwards connections to a server. While it is locked, it holds back what the server sends.
+// pausableProxy forwards connections to a server. Lock pauses the server's responses, and Unlock releases
+// them.
 type pausableProxy struct {
 	sync.Mutex
 	url   string
@@ -159,7 +163,8 @@ func startPausableProxy(t *testing.T, server *fakeServer) *pausableProxy {
 	return proxy
 }
 
-// A timeout replaces a connection only if it was established and has been silent since.
+// After a timeout, a connection is replaced only if it was fully established and has received no data since
+// the request was sent.
 func TestSlowConnectionStays(t *testing.T) {
 	proxy := startPausableProxy(t, startFake(t, nil))
 	client := newTestClient(t, config.Cluster{}, proxy.url)
@@ -172,18 +177,20 @@ func TestSlowConnectionStays(t *testing.T) {
 		}
 	}
 
-	expectResponse := func(what string, conns int32) {
-		if _, err := client.Status(t.Context()); err != nil || proxy.conns.Load() != conns {
-			t.Fatalf("%s: %d connections, want %d (%v)", what, proxy.conns.Load(), conns, err)
+	expectResponse := func(scenario string, wantConns int32) {
+		if _, err := client.Status(t.Context()); err != nil || proxy.conns.Load() != wantConns {
+			t.Fatalf("%s: %d connections, want %d (%v)", scenario, proxy.conns.Load(), wantConns, err)
 		}
 	}
 
+	// A connection that is still being established is kept.
 	proxy.Lock()
 	expectTimeout()
 	expectTimeout()
 	proxy.Unlock()
 	expectResponse("slow handshake", 1)
 
+	// A connection that receives a late response is kept.
 	proxy.Lock()
 	expectTimeout()
 	proxy.Unlock()
@@ -194,6 +201,7 @@ func TestSlowConnectionStays(t *testing.T) {
 	})
 	expectResponse("late response", 1)
 
+	// A connection that stays silent is replaced.
 	proxy.Lock()
 	expectTimeout()
 	expectTimeout()
@@ -202,7 +210,8 @@ func TestSlowConnectionStays(t *testing.T) {
 	expectResponse("no response", 2)
 }
 
-// Every request to a closed port replaces the connection that the others are using.
+// Every request to a closed port replaces the shared connection. Concurrent requests that are still using
+// the old connection must nevertheless report ReasonRefused.
 func TestConcurrentScrapesOfClosedPort(t *testing.T) {
 	c := newTestCluster(t, config.Cluster{}, "http://127.0.0.1:1")
 
@@ -220,7 +229,8 @@ func TestConcurrentScrapesOfClosedPort(t *testing.T) {
 	scrapers.Wait()
 }
 
-// clusterWithMetrics returns a cluster whose /metrics is served on a separate port, and a counter of its reads.
+// clusterWithMetrics returns a cluster whose /metrics is served on a separate port, along with a counter of
+// requests for /metrics.
 func clusterWithMetrics(t *testing.T, server *fakeServer, text string) (*Cluster, *atomic.Int32) {
 	t.Helper()
 	var reads atomic.Int32
@@ -288,7 +298,7 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 			defer cancel()
 			e := c.Observe(ctx, test.options).Endpoints[0]
 			if e.Failure != test.want || e.Defragmenting() != test.wantDefragmenting || c.wasDown(e.URL) {
-				t.Errorf("got reason %q, defragmenting %t and down %t; want %q, %t and false",
+				t.Errorf("got reason %q, defragmenting %t, and down %t; want %q, %t, and false",
 					e.Failure, e.Defragmenting(), c.wasDown(e.URL), test.want, test.wantDefragmenting)
 			}
 
@@ -301,15 +311,15 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 	}
 }
 
-// Since etcd 3.6, Status includes the quota.
+// The quota is read from /metrics, and then cached, only if Status does not include it (before etcd 3.6).
 func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		inStatus  int64
 		wantQuota int64
 		wantReads int32
 	}{
-		{inStatus: 0, wantQuota: 100, wantReads: 1},
-		{inStatus: 200, wantQuota: 200, wantReads: 0},
+		"quota only in /metrics": {inStatus: 0, wantQuota: 100, wantReads: 1},
+		"quota in Status":        {inStatus: 200, wantQuota: 200, wantReads: 0},
 	} {
 		server := startFake(t, nil)
 		server.quota = test.inStatus
@@ -318,12 +328,14 @@ func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
 		for range 2 {
 			e := c.Observe(t.Context(), 0).Endpoints[0]
 			if e.Quota != test.wantQuota || reads.Load() != test.wantReads {
-				t.Errorf("quota %d after %d requests, want %+v", e.Quota, reads.Load(), test)
+				t.Errorf("%s: got quota %d after %d requests, want %d after %d",
+					name, e.Quota, reads.Load(), test.wantQuota, test.wantReads)
 			}
 		}
 	}
 }
 
+// With the Processes option, one read of /metrics per observation also supplies the quota.
 func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
 	const metrics = "process_start_time_seconds 1\netcd_server_quota_backend_bytes 100\n"
 	c, reads := clusterWithMetrics(t, startFake(t, nil), metrics)
@@ -336,7 +348,7 @@ func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
 	}
 }
 
-// The client that elections use verifies server_name and checks the addresses of discovered URLs.
+// The client used for elections verifies server_name and checks the addresses of discovered URLs.
 func TestBalancedClient(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	conf := ca.serverConfig(t, time.Now().Add(time.Hour), ca, "etcd.example.org")
@@ -369,6 +381,7 @@ func TestBalancedClient(t *testing.T) {
 	}
 }
 
+// Requests that fail because the caller canceled the observation are neither counted nor logged.
 func TestCanceledObservationIsNoFailure(t *testing.T) {
 	server := startFake(t, nil)
 	entered := make(chan struct{}, 10)
@@ -413,6 +426,7 @@ func TestUnknownCodes(t *testing.T) {
 	}
 }
 
+// Close stops all goroutines, whether an endpoint is up, refusing connections, or unresponsive.
 func TestCloseLeavesNothingBehind(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	server := startFake(t, ca.serverConfig(t, time.Now().Add(time.Hour), ca))
@@ -435,6 +449,8 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 		}
 
 		_, _ = c.Client(endpoints[0]).ServerTime(t.Context())
+
+		// Close the cluster twice, concurrently with a request.
 		closing.Go(c.Close)
 		closing.Go(c.Close)
 		_, _ = c.Client(endpoints[0]).Status(t.Context())

@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Cluster holds a client for each endpoint of an etcd cluster, and the state that carries over from one
-// observation to the next. It is safe for concurrent use.
+// Cluster holds a client for each endpoint of an etcd cluster, along with the state that carries over from
+// one observation to the next. It is safe for concurrent use.
 type Cluster struct {
 	cfg    config.Cluster
 	log    *slog.Logger
@@ -40,8 +40,8 @@ type Cluster struct {
 	compaction       compaction
 }
 
-// NewCluster returns a cluster with the configured endpoints. It does not connect yet. Invalid
-// certificates or passwords are logged, and requests fail until they are replaced.
+// NewCluster returns a cluster with the configured endpoints. It does not connect yet. If a certificate or
+// password file is invalid, the error is logged and requests fail until the file is fixed.
 func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 	c := &Cluster{
 		cfg:              cfg,
@@ -63,7 +63,7 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 	return c
 }
 
-// Endpoints returns the configured endpoints, followed by the discovered ones.
+// Endpoints returns the configured endpoints, followed by the discovered endpoints.
 func (c *Cluster) Endpoints() []Endpoint {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -84,7 +84,7 @@ type RPCErrorKey struct {
 	Code   string // gRPC code
 }
 
-// countError records a failed request, unless the failure is expected.
+// countError records a failed request unless the failure is expected.
 func (c *Cluster) countError(err error) {
 	e, ok := errors.AsType[*Error](err)
 	if !ok || e.isExpected() {
@@ -105,7 +105,7 @@ func (e *Error) isExpected() bool {
 	case errors.Is(e, ErrCompacted), errors.Is(e, ErrFutureRevision):
 		return true
 	case errors.Is(e, ErrPermissionDenied):
-		// The user does not need permission to read keys.
+		// The etcd user is not required to have permission to read keys.
 		return e.Method == "Range" || e.Method == "Watch"
 	default:
 		return false
@@ -143,8 +143,8 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 	return resp, err
 }
 
-// OwnCertificates returns the client certificate followed by its intermediates, and the certificates in
-// the CA file. Each is nil if its file is not configured or the credentials could not be loaded.
+// OwnCertificates returns the client certificate chain (leaf first) and the certificates in the CA file.
+// Either result is nil if its file is not configured or the credentials could not be loaded.
 func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 	secrets, err := c.currentSecrets()
 	if err != nil {

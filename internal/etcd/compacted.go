@@ -17,8 +17,8 @@ type compaction struct {
 	lowestReadable int64 // 0 if unknown
 }
 
-// findCompaction queries the endpoint with the highest revision for the compacted revision. If that
-// fails, it tries one more endpoint.
+// findCompaction returns the compacted revision according to the most up-to-date endpoint. If that endpoint
+// fails, findCompaction tries the runner-up.
 func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (int64, error) {
 	var candidates []*EndpointState
 	for i := range o.Endpoints {
@@ -42,8 +42,9 @@ func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (int64, er
 	return revision, err
 }
 
-// ForgetCompaction makes the next call to CompactRevision search all revisions. The cached result is
-// wrong if the cluster was restored without that being detected.
+// ForgetCompaction makes the next call to CompactRevision search all revisions. Call it if the cluster may
+// have been restored. CompactRevision cannot detect every restore and would otherwise rely on a stale
+// cached result.
 func (c *Cluster) ForgetCompaction() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -51,8 +52,8 @@ func (c *Cluster) ForgetCompaction() {
 	c.compaction = compaction{}
 }
 
-// CompactRevision returns the revision of the last compaction, or 0 if there has been none. status must
-// be a recent response from the endpoint at url.
+// CompactRevision returns the revision of the last compaction, or 0 if the cluster has never been
+// compacted. status must be a recent response from the endpoint at url.
 //
 // No RPC returns this revision. However, a read at a compacted revision fails quickly (within 0.2 ms),
 // so a binary search can find the lowest readable revision. If there has been no compaction since the
@@ -72,16 +73,16 @@ func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status
 		known = compaction{}
 	}
 
-	// Try the previous result first, because it is usually still correct.
+	// Try the previous result first because it is usually still correct.
 	low := max(known.lowestReadable, 1)
 	high := max(status.Revision, 1) // the newest revision is always readable
-	for next := low; ; next = low + (high-low)/2 {
-		err := client.Read(ctx, false, next)
+	for revision := low; ; revision = low + (high-low)/2 {
+		err := client.Read(ctx, serializableRead, revision)
 		switch {
 		case err == nil:
-			high = next
+			high = revision
 		case errors.Is(err, ErrCompacted):
-			low = next + 1
+			low = revision + 1
 		default:
 			return 0, fmt.Errorf("find compacted revision at %s: %w", url, err)
 		}

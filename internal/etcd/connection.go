@@ -23,20 +23,20 @@ import (
 // handshakeTimeout is how long a new connection may go without data from the server before it is replaced.
 const handshakeTimeout = 10 * time.Second
 
-// connection wraps the clientv3 client for an endpoint. It connects on the first request. If the
-// connection is lost, it reconnects on the next request.
+// connection wraps the clientv3 client for an endpoint. The client connects only when a request is sent,
+// whether for the first time or after losing the connection.
 type connection struct {
-	client  *clientv3.Client // not embedded, because that would hide its methods from the linter
+	client  *clientv3.Client // not embedded because embedding would hide its methods from the linter
 	secrets *secrets         // the credentials that the client was created with
 
 	lastReceived         atomic.Pointer[time.Time] // when data last arrived
 	timedOutRequestStart atomic.Pointer[time.Time] // nil if no request has timed out
-	requests             sync.WaitGroup            // in flight
+	requests             sync.WaitGroup            // requests in flight
 }
 
 // clientConfig returns the settings that all clientv3 clients share. The first endpoint determines
-// whether TLS is used. dial replaces gRPC's dialer, which does not enforce allow_cidrs and which honors
-// the proxy environment variables.
+// whether TLS is used. dial replaces gRPC's dialer, which does not enforce allow_cidrs and would honor the
+// proxy environment variables.
 func clientConfig(endpoints []string, s *secrets, dial func(context.Context, string) (net.Conn, error)) clientv3.Config {
 	cfg := clientv3.Config{
 		Endpoints: endpoints,
@@ -58,11 +58,12 @@ func clientConfig(endpoints []string, s *secrets, dial func(context.Context, str
 	return cfg
 }
 
-// newConnection returns a connection that never retries a request, so that every failure is reported.
+// newConnection returns a connection that never retries a request so that every failure is reported.
 func (c *Client) newConnection(s *secrets) (*connection, error) {
 	conn := &connection{secrets: s}
 
-	var dialed atomic.Bool // whether the endpoint has been dialed before, possibly by an earlier connection
+	// dialed is true once the endpoint has been dialed, by this or an earlier connection.
+	var dialed atomic.Bool
 	dialed.Store(c.conn != nil)
 	cfg := clientConfig([]string{c.dialer.url}, s, func(ctx context.Context, _ string) (net.Conn, error) {
 		reconnecting := dialed.Swap(true)
@@ -75,27 +76,28 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 			return nil, err
 		}
 		if reconnecting {
-			c.quota.expire() // the member may have been restarted with another quota
+			c.quota.expire() // the member may have been restarted with a different quota
 		}
 		return monitoredConn{Conn: raw, owner: conn}, nil
 	})
 
-	cfg.MaxUnaryRetries = 1 // includes the first attempt
+	cfg.MaxUnaryRetries = 1 // the count includes the first attempt, so 1 disables retries
+
 	// Keepalives abort a long request, such as a snapshot, if the member disappears.
 	cfg.DialKeepAliveTime = 30 * time.Second
 	cfg.DialKeepAliveTimeout = 30 * time.Second
 	cfg.DialOptions = append(cfg.DialOptions,
 		grpc.WithChainUnaryInterceptor(limitRequest),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseBytes)),
-		// Connect only when a request is sent. This requires disabling clientv3's load balancer, and a
-		// backoff so long that gRPC effectively never reconnects on its own.
+		// Connect only when a request is sent. This requires disabling clientv3's load balancer and setting
+		// a backoff so long that gRPC effectively never reconnects on its own.
 		grpc.WithDisableServiceConfig(),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour},
 		}),
 	)
 
-	// Cache the server's certificates, so that reporting them does not take an extra handshake.
+	// Cache the server's certificates so that reporting them does not take an extra handshake.
 	if cfg.TLS != nil {
 		cfg.TLS.VerifyConnection = func(state tls.ConnectionState) error {
 			c.certificates.set(state.PeerCertificates, nil)
@@ -108,7 +110,8 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 		return nil, err
 	}
 
-	// By default, Status, HashKV and Defragment open a connection for each request.
+	// By default, Status, HashKV, and Defragment open a new connection for each request. Make them use the
+	// existing connection.
 	maintenance := clientv3.RetryMaintenanceClient(client, client.ActiveConnection())
 	client.Maintenance = clientv3.NewMaintenanceFromMaintenanceClient(maintenance, client)
 
@@ -118,7 +121,7 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 
 // limitRequest is a gRPC interceptor that makes a request fail fast and limits the size of its response.
 // By default, clientv3 waits for a connection, which turns a refused connection or a failed handshake
-// into a timeout, and it accepts responses of up to 2 GiB.
+// into a timeout. clientv3 also accepts responses of up to 2 GiB.
 func limitRequest(
 	ctx context.Context, method string, request, response any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
@@ -146,16 +149,16 @@ func (m monitoredConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// noteTimeout records that a request that started at began has timed out. If the connection has been
-// silent since an earlier timeout, the earlier time is kept.
+// noteTimeout records the start time of a request that timed out. If no data has arrived since an earlier
+// timeout, the earlier start time is kept.
 func (c *connection) noteTimeout(began time.Time) {
 	if c.silentSince() == nil {
 		c.timedOutRequestStart.Store(&began)
 	}
 }
 
-// silentSince returns the start time of a request that timed out. It returns nil if there is no such
-// request, or if data has arrived since then.
+// silentSince returns the start time that noteTimeout recorded. It returns nil if no request has timed out
+// or if data has arrived since that start time.
 func (c *connection) silentSince() *time.Time {
 	since := c.timedOutRequestStart.Load()
 	received := c.lastReceived.Load()
@@ -168,7 +171,7 @@ func (c *connection) silentSince() *time.Time {
 }
 
 // isBroken reports whether the next request needs a new client. A connection that is merely slow is
-// kept, because new handshakes would add to the member's load.
+// kept because new handshakes would add to the member's load.
 func (c *connection) isBroken() bool {
 	since := c.silentSince()
 	switch c.client.ActiveConnection().GetState() {
@@ -184,8 +187,8 @@ func (c *connection) isBroken() bool {
 	}
 }
 
-// drain closes the client once its requests have finished, or after requestTimeout. Closing it earlier
-// would cancel those requests and hide their responses or errors.
+// drain closes the client once its requests have finished, or after requestTimeout. Closing the client
+// earlier would cancel those requests and hide their responses or errors.
 func (c *connection) drain() {
 	deadline := time.AfterFunc(requestTimeout, func() { _ = c.client.ActiveConnection().Close() })
 	defer deadline.Stop()
@@ -194,8 +197,9 @@ func (c *connection) drain() {
 	_ = c.client.Close() // blocks for up to five seconds if the server has stopped reading
 }
 
-// NewBalancedClient returns a client that balances across all endpoints, retries, and logs in
-// automatically, as etcd's election and lock require. Only package mutate may call it.
+// NewBalancedClient returns a client that balances requests across all endpoints, retries them, and logs in
+// automatically, as etcd's election and lock implementations require. Only package mutate may call this
+// method.
 //
 // The caller must close the client. Its credentials are not reloaded, so create a new client after a
 // failure.

@@ -25,8 +25,10 @@ const (
 	diagnoseTimeout = time.Second
 	// preface is the HTTP/2 connection preface, followed by an empty SETTINGS frame.
 	preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
-	// settingsFrame is the type of a SETTINGS frame. The type is the fourth byte of a frame.
+	// settingsFrame is the type code of an HTTP/2 SETTINGS frame.
 	settingsFrame = 4
+	// frameTypeOffset is the position of the type code in an HTTP/2 frame, after the 3-byte length.
+	frameTypeOffset = 3
 )
 
 // dialer opens connections to one URL. It ignores the proxy environment variables.
@@ -59,12 +61,12 @@ func (d *dialer) serverName() string {
 	return strings.Trim(name, "[]")
 }
 
-// dial opens a connection. It checks the address after name resolution, so that a DNS response cannot
-// direct the connection to a forbidden address.
+// dial opens a connection. It checks the address after name resolution so that a DNS response cannot direct
+// the connection to a forbidden address.
 func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
-	nd := net.Dialer{KeepAlive: 30 * time.Second}
+	netDialer := net.Dialer{KeepAlive: 30 * time.Second}
 	if d.validateAddress != nil {
-		nd.ControlContext = func(_ context.Context, _, address string, _ syscall.RawConn) error {
+		netDialer.ControlContext = func(_ context.Context, _, address string, _ syscall.RawConn) error {
 			addrPort, err := netip.ParseAddrPort(address)
 			if err != nil {
 				return err
@@ -74,13 +76,13 @@ func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 	}
 
 	if isSocket(d.url) {
-		return nd.DialContext(ctx, "unix", d.address())
+		return netDialer.DialContext(ctx, "unix", d.address())
 	}
-	return nd.DialContext(ctx, "tcp", d.address())
+	return netDialer.DialContext(ctx, "tcp", d.address())
 }
 
-// connect opens a connection, and performs the TLS handshake if the URL is https or unixs. protocol is
-// the application protocol to negotiate (ALPN).
+// connect opens a connection and performs the TLS handshake if the URL is https or unixs. protocol is the
+// application protocol to negotiate (ALPN).
 func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error) {
 	secrets, err := d.secrets()
 	if err != nil {
@@ -104,16 +106,19 @@ func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error)
 	return conn, nil
 }
 
-// diagnose opens a connection to find out why gRPC cannot connect. It returns nil if it finds no cause.
+// diagnose opens a connection to find out why gRPC cannot connect. It returns nil if no cause is found.
 func (d *dialer) diagnose(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()
 
 	conn, err := d.connect(ctx, "h2")
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+	opErr, isOpErr := errors.AsType[*net.OpError](err)
+	if dialFailed := isOpErr && opErr.Op == "dial"; dialFailed {
 		return err
 	}
-	if err == nil { // with TLS 1.3, a server rejects a client certificate only after the handshake
+
+	// Wait for a response because a TLS 1.3 server rejects a client certificate only after the handshake.
+	if err == nil {
 		_, err = firstFrame(ctx, conn)
 	}
 
@@ -164,7 +169,7 @@ func (d *dialer) servesPlaintext(ctx context.Context) bool {
 	}
 
 	isHTTP1 := strings.HasPrefix(response, "HTTP/")
-	isHTTP2 := response[3] == settingsFrame
+	isHTTP2 := response[frameTypeOffset] == settingsFrame
 	return isHTTP1 || isHTTP2
 }
 
@@ -213,13 +218,15 @@ func (d *dialer) certificates(ctx context.Context) (chain, error) {
 	}
 
 	err = tls.Client(raw, conf).HandshakeContext(ctx)
-	if len(seen) > 0 { // with TLS 1.2, a server may reject the client certificate after presenting its own
+	// A failed handshake may still have yielded the chain. A TLS 1.2 server, for example, presents its
+	// certificate before rejecting the client's.
+	if len(seen) > 0 {
 		return seen, nil
 	}
 	return nil, err
 }
 
-// cached stores a result for ten minutes, or an error for one minute.
+// cached stores a result for 10 minutes or an error for 1 minute.
 type cached[T any] struct {
 	mu      sync.Mutex
 	value   T
@@ -227,7 +234,7 @@ type cached[T any] struct {
 	expires time.Time
 }
 
-// get returns the cached result. If that has expired, it calls request and caches the new result,
+// get returns the cached result. If the result has expired, get calls request and caches the new result
 // unless the request was canceled.
 func (c *cached[T]) get(request func() (T, error)) (T, error) {
 	c.mu.Lock()

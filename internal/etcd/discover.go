@@ -84,8 +84,8 @@ func (c *Cluster) removeEndpoint(endpoint string) {
 	delete(c.wasStalled, endpoint)
 }
 
-// logRefused logs why an advertised URL is not used. It logs each URL once, and at most maxDiscovered URLs
-// in total. The caller must hold c.mu.
+// logRefused logs why an advertised URL is not used. Each URL is logged only once, up to a total of
+// maxDiscovered URLs. The caller must hold c.mu.
 func (c *Cluster) logRefused(member uint64, advertised string, reason error) {
 	if c.loggedRefusals[advertised] || len(c.loggedRefusals) >= maxDiscovered {
 		return
@@ -96,8 +96,8 @@ func (c *Cluster) logRefused(member uint64, advertised string, reason error) {
 		"member", FormatID(member), "advertised", fmt.Sprintf("%.200q", advertised), "reason", reason)
 }
 
-// addDiscovered creates a client for a discovered URL, unless one exists for the same member. count is
-// the number of URLs discovered so far. The caller must hold c.mu.
+// addDiscovered creates a client for a discovered URL unless the URL already has a client for the same
+// member. count is the number of URLs discovered so far. The caller must hold c.mu.
 func (c *Cluster) addDiscovered(u *url.URL, member uint64, count int) error {
 	old := c.clients[u.String()]
 	switch {
@@ -125,9 +125,9 @@ func (c *Cluster) addressValidator(member uint64) func(netip.Addr) error {
 	}
 }
 
-// isLocal reports whether a member runs on this host. That is the case if it responded at a loopback
-// endpoint, or if another member did and all peer URLs are loopback addresses, as in a development
-// cluster. The caller must hold c.mu.
+// isLocal reports whether a member runs on this host. A member is local if it responded at a loopback
+// endpoint. If any member did and all peer URLs are loopback addresses, as in a development cluster, all
+// members are local. The caller must hold c.mu.
 func (c *Cluster) isLocal(member uint64) bool {
 	anyLocal := false
 	for endpoint, id := range c.lastMember {
@@ -150,7 +150,8 @@ func mayBeRemote(m Member) bool {
 }
 
 // policy decides which advertised URLs may be used. Anyone who can add a member controls the member list,
-// and must not be able to direct the exporter and its client certificate to another service.
+// so without these checks they could make the exporter present its client certificate to an arbitrary
+// service.
 type policy struct {
 	scheme   string         // https if any configured endpoint uses TLS
 	prefixes []netip.Prefix // allow_cidrs; empty allows any address
@@ -228,7 +229,7 @@ func (p policy) validateAddress(addr netip.Addr, local bool) error {
 	return nil
 }
 
-// plainHost returns a URL's host in lower case, without trailing dots.
+// plainHost returns a URL's host in lowercase, without trailing dots.
 func plainHost(u *url.URL) string { return strings.ToLower(strings.TrimRight(u.Hostname(), ".")) }
 
 // isLoopback reports whether a URL refers to a loopback address or a Unix socket.

@@ -23,6 +23,7 @@ func TestPolicyAccept(t *testing.T) {
 		local      bool
 		cidrs      string
 	}{
+		// Accepted URLs are normalized.
 		{advertised: "https://10.0.0.1:2379", want: "https://10.0.0.1:2379"},
 		{advertised: "https://10.0.0.1:2379/", want: "https://10.0.0.1:2379"},
 		{advertised: "HTTPS://ETCD-1.Example.org.:2379", want: "https://etcd-1.example.org:2379"},
@@ -35,6 +36,7 @@ func TestPolicyAccept(t *testing.T) {
 		{advertised: "https://localhost:2379", want: "https://localhost:2379", local: true},
 		{advertised: "https://[::1]:2379", want: "https://[::1]:2379", local: true},
 
+		// URLs that are not of the form https://host:port.
 		{advertised: "http://10.0.0.1:2379"},
 		{advertised: "unix://10.0.0.1:2379"},
 		{advertised: "//10.0.0.1:2379"},
@@ -55,6 +57,7 @@ func TestPolicyAccept(t *testing.T) {
 		{advertised: "https://a b:2379"},
 		{advertised: "\x00\xff"},
 
+		// Link-local, unspecified, and multicast addresses are rejected even for a local member.
 		{advertised: "https://169.254.169.254:80", local: true},
 		{advertised: "https://[::ffff:169.254.169.254]:80", local: true},
 		{advertised: "https://[fe80::1%25eth0]:2379", local: true},
@@ -63,6 +66,8 @@ func TestPolicyAccept(t *testing.T) {
 		{advertised: "https://[::ffff:0.0.0.0]:2379", local: true},
 		{advertised: "https://224.0.0.1:2379", local: true},
 		{advertised: "https://[ff02::1]:2379", local: true},
+
+		// Loopback addresses are rejected for a remote member.
 		{advertised: "https://127.0.0.1:2379"},
 		{advertised: "https://127.8.9.1:2379"},
 		{advertised: "https://[::1]:2379"},
@@ -72,6 +77,8 @@ func TestPolicyAccept(t *testing.T) {
 		{advertised: "https://localhost.:2379"},
 		{advertised: "https://localhost..:2379"},
 		{advertised: "https://x.localhost:2379"},
+
+		// Addresses outside allow_cidrs.
 		{advertised: "https://11.0.0.1:2379", cidrs: "10.0.0.0/8"},
 		{advertised: "https://[::ffff:11.0.0.1]:2379", cidrs: "10.0.0.0/8"},
 		{advertised: "https://127.0.0.1:2379", local: true, cidrs: "10.0.0.0/8"},
@@ -96,21 +103,23 @@ func TestPolicyAccept(t *testing.T) {
 
 // If endpoints with both schemes are configured, only https URLs are accepted.
 func TestPolicyScheme(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		endpoints []string
 		wantHTTP  bool
 		wantHTTPS bool
 	}{
-		{endpoints: []string{"http://a:1"}, wantHTTP: true},
-		{endpoints: []string{"https://a:1"}, wantHTTPS: true},
-		{endpoints: []string{"http://a:1", "https://b:1"}, wantHTTPS: true},
+		"only http":    {endpoints: []string{"http://a:1"}, wantHTTP: true},
+		"only https":   {endpoints: []string{"https://a:1"}, wantHTTPS: true},
+		"both schemes": {endpoints: []string{"http://a:1", "https://b:1"}, wantHTTPS: true},
 	} {
 		p := newPolicy(&config.Cluster{Endpoints: test.endpoints})
 
 		_, httpErr := p.validateURL("http://c:1", false)
 		_, httpsErr := p.validateURL("https://c:1", false)
-		if (httpErr == nil) != test.wantHTTP || (httpsErr == nil) != test.wantHTTPS {
-			t.Errorf("%+v: got error %v for http and %v for https", test, httpErr, httpsErr)
+		acceptsHTTP := httpErr == nil
+		acceptsHTTPS := httpsErr == nil
+		if acceptsHTTP != test.wantHTTP || acceptsHTTPS != test.wantHTTPS {
+			t.Errorf("%s: got error %v for http and %v for https", name, httpErr, httpsErr)
 		}
 	}
 }
@@ -170,6 +179,8 @@ func TestLocality(t *testing.T) {
 	}
 }
 
+// Discovery adds endpoints for new client URLs, keeps the clients of unchanged URLs, and removes endpoints
+// that are no longer advertised.
 func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
 	var log bytes.Buffer
 	c := newLoggingCluster(t, &log, config.Cluster{Discover: true}, "http://10.0.0.1:2379")
@@ -199,7 +210,7 @@ func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
 	c.lastMember["http://10.0.0.2:2379"] = 1
 	c.discover(list("http://10.0.0.4:2379"))
 	if c.Client("http://10.0.0.2:2379") != nil || c.Client("http://10.0.0.1:2379") == nil {
-		t.Error("discovery must drop removed endpoints and keep configured ones")
+		t.Error("discovery must drop removed endpoints and keep configured endpoints")
 	}
 	if len(c.lastMember)+len(c.lastFailure) != 0 {
 		t.Errorf("state of removed endpoints was kept: %v %v", c.lastMember, c.lastFailure)
@@ -213,6 +224,7 @@ func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
 	}
 }
 
+// A discovered host name may resolve to a loopback address only after its member is known to be local.
 func TestDiscoverWithMemberThatBecomesLocal(t *testing.T) {
 	c := newTestCluster(t, config.Cluster{Discover: true}, "http://127.0.0.1:2379")
 	list := &MemberList{Members: []Member{{
@@ -235,7 +247,7 @@ func TestDiscoverWithMemberThatBecomesLocal(t *testing.T) {
 	}
 }
 
-// A host name is checked after it has been resolved.
+// allow_cidrs also applies to the addresses that a discovered host name resolves to.
 func TestDiscoveredNameToForbiddenAddress(t *testing.T) {
 	server := startFake(t, nil)
 	_, port, _ := strings.Cut(server.address, ":")
@@ -262,6 +274,8 @@ func TestDiscoveredNameToForbiddenAddress(t *testing.T) {
 	}
 }
 
+// A peer certificate is reported even if it has expired and the peer rejects the client certificate. Peer
+// URLs other than https://host:port are skipped.
 func TestPeerCertificates(t *testing.T) {
 	ca := newAuthority(t, "peers")
 	peer := startFake(t, ca.serverConfig(t, time.Now().Add(-time.Minute), newAuthority(t, "strangers")))
@@ -284,6 +298,7 @@ func TestPeerCertificates(t *testing.T) {
 		t.Errorf("%d handshakes, want 1", n)
 	}
 
+	// The number of peer URLs is limited.
 	server.set(func() {
 		for i := range 2 * maxDiscovered {
 			m.PeerURLs = append(m.PeerURLs, fmt.Sprintf("https://169.254.0.%d:2380", i))

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Errors that requests can fail with. Test for them with errors.Is.
+// Errors that requests can return. Test for them with errors.Is.
 var (
 	ErrCompacted        = rpctypes.ErrCompacted
 	ErrFutureRevision   = rpctypes.ErrFutureRev
@@ -26,8 +26,8 @@ var (
 	ErrTooManyOps       = rpctypes.ErrTooManyOps
 	ErrNotLeader        = rpctypes.ErrNotLeader
 
-	// ErrOtherMember means that a URL is served by several members, so a request cannot be directed
-	// reliably to a specific one.
+	// ErrOtherMember means that a URL is served by several members, so a request cannot be reliably
+	// directed to a specific member.
 	ErrOtherMember = errors.New("a different member responded at this URL, which may be a load balancer")
 
 	errClosed        = errors.New("client is closed")
@@ -68,7 +68,7 @@ func (e *Error) isConnectionError() bool {
 	return e.Code == codes.Unavailable.String() && !e.FromServer
 }
 
-// wrapError converts a request or connection error to an *Error. It returns nil for nil.
+// wrapError converts a request or connection error to an *Error. It returns nil if err is nil.
 func wrapError(method string, err error) error {
 	if err == nil {
 		return nil
@@ -89,15 +89,15 @@ func wrapError(method string, err error) error {
 		Err:        rpctypes.Error(err),
 	}
 
-	known, isKnown := errors.AsType[rpctypes.EtcdError](e.Err)
-	s, isStatus := status.FromError(err)
+	etcdErr, isEtcdErr := errors.AsType[rpctypes.EtcdError](e.Err)
+	grpcStatus, isStatus := status.FromError(err)
 
 	switch {
-	case isKnown:
-		e.Code = known.Code().String()
+	case isEtcdErr:
+		e.Code = etcdErr.Code().String()
 	case isStatus:
-		code := normalizeCode(s)
-		e.Err = fmt.Errorf("%.300s", s.Message())
+		code := normalizeCode(grpcStatus)
+		e.Err = fmt.Errorf("%.300s", grpcStatus.Message()) // truncated because the server controls the text
 		if code == codes.DeadlineExceeded {
 			e.Err = context.DeadlineExceeded
 		}
@@ -127,8 +127,8 @@ func normalizeCode(s *status.Status) codes.Code {
 }
 
 // isFromServer reports whether an error can only have come from the server. The gRPC client generates
-// Unavailable, DeadlineExceeded and Canceled itself, as well as Unknown, Internal and ResourceExhausted
-// for responses that it cannot read.
+// the codes Unavailable, DeadlineExceeded, and Canceled on its own, and it uses Unknown, Internal, and
+// ResourceExhausted for responses that it cannot read.
 func isFromServer(err error) bool {
 	if _, ok := errors.AsType[rpctypes.EtcdError](rpctypes.Error(err)); ok {
 		return true
@@ -143,8 +143,9 @@ func isFromServer(err error) bool {
 	}
 }
 
-// contextError returns ctx.Err() if the request was interrupted because ctx is done, which gRPC reports
-// in several ways. A login timeout is returned unchanged, so that IsLoginTimeout still recognizes it.
+// contextError returns ctx.Err() in place of the various errors that gRPC reports when ctx interrupts a
+// request. Server errors are returned unchanged, as are login timeouts so that IsLoginTimeout still
+// recognizes them.
 func contextError(ctx context.Context, err error) error {
 	if ctx.Err() == nil || isFromServer(err) || IsLoginTimeout(err) {
 		return err
@@ -162,8 +163,8 @@ func isTimeout(err error) bool {
 	return ok && netErr.Timeout()
 }
 
-// IsTransient reports whether a request failed because of a timeout, a lost connection or a leader
-// change, and may therefore succeed if it is retried.
+// IsTransient reports whether a request failed because of a timeout, a lost connection, or a leader change,
+// and may therefore succeed if it is retried.
 func IsTransient(err error) bool {
 	// gRPC cancels a request that is still in flight when a replaced connection is closed.
 	transient := []string{codes.Unavailable.String(), codes.DeadlineExceeded.String(), codes.Canceled.String()}
@@ -190,22 +191,22 @@ func IsTooLarge(err error) bool {
 	return ok && !e.FromServer && e.Code == codes.ResourceExhausted.String()
 }
 
-// Reason explains why an endpoint is down. It is the reason label of etcdops_endpoint_failure.
+// Reason explains why an endpoint is down. It is the value of the reason label on etcdops_endpoint_failure.
 type Reason string
 
-// Reasons why an endpoint can be down.
+// Possible values of Reason.
 const (
 	ReasonRefused       Reason = "refused"       // nothing is listening on the port or socket
 	ReasonTimeout       Reason = "timeout"       // no response before the deadline
 	ReasonDefragmenting Reason = "defragmenting" // Status timed out and /metrics reports a defragmentation
 	ReasonTLS           Reason = "tls"           // mismatched TLS settings or an untrusted certificate
-	ReasonAuth          Reason = "auth"          // the user, password or token was rejected
+	ReasonAuth          Reason = "auth"          // the user, password, or token was rejected
 	ReasonDNS           Reason = "dns"           // the host name has never resolved, or DNS is failing
 	ReasonNotEtcd       Reason = "not_etcd"      // the server only emulates etcd
 	ReasonOther         Reason = "other"
 )
 
-// reasonError is an error with a known reason.
+// reasonError is an error that carries the Reason for Classify to return.
 type reasonError struct {
 	reason Reason
 	error
@@ -213,7 +214,7 @@ type reasonError struct {
 
 func (e *reasonError) Unwrap() error { return e.error }
 
-// Classify returns the reason why a request failed.
+// Classify returns the Reason that best describes a request's error.
 func Classify(err error) Reason {
 	if known, ok := errors.AsType[*reasonError](err); ok {
 		return known.reason

@@ -12,17 +12,19 @@ import (
 )
 
 func TestIsTransient(t *testing.T) {
-	for _, test := range []struct {
+	errClosing := status.Error(codes.Canceled, "grpc: the client connection is closing")
+
+	for name, test := range map[string]struct {
 		err  error
 		want bool
 	}{
-		{err: context.DeadlineExceeded, want: true},
-		{err: rpctypes.ErrGRPCLeaderChanged, want: true},
-		{err: status.Error(codes.Canceled, "grpc: the client connection is closing"), want: true},
-		{err: rpctypes.ErrGRPCPermissionDenied, want: false},
+		"timeout":             {err: context.DeadlineExceeded, want: true},
+		"leader change":       {err: rpctypes.ErrGRPCLeaderChanged, want: true},
+		"replaced connection": {err: errClosing, want: true},
+		"permission denied":   {err: rpctypes.ErrGRPCPermissionDenied, want: false},
 	} {
 		if got := IsTransient(wrapError("Alarm", test.err)); got != test.want {
-			t.Errorf("%v: got %t, want %t", test.err, got, test.want)
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
 }

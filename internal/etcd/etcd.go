@@ -2,7 +2,7 @@
 
 // Package etcd reads from etcd clusters.
 //
-// A Cluster has a separate Client for each endpoint, so that a hanging endpoint does not delay the
+// A Cluster has a separate Client for each endpoint so that an unresponsive endpoint does not delay the
 // others. Each Client uses its own clientv3 client, with retries disabled. Cluster.Observe queries all
 // endpoints and returns an Observation, on which metrics and safety checks are based.
 //
@@ -43,7 +43,7 @@ type Member struct {
 	Learner    bool     `json:"learner"`
 }
 
-// Started reports whether the member has ever started. A member publishes its name when it first starts.
+// Started reports whether the member has ever started, which is when it publishes its name.
 func (m Member) Started() bool { return m.Name != "" }
 
 // MemberList is the member list as seen by one member.
@@ -67,7 +67,7 @@ type Status struct {
 	RaftAppliedIndex uint64   `json:"raft_applied_index"`
 	Revision         int64    `json:"revision"`
 	Learner          bool     `json:"learner"`
-	Errors           []string `json:"errors"` // alarms, and "no leader", as text
+	Errors           []string `json:"errors"` // active alarms and the "no leader" error, as text
 }
 
 // Alarm is an active alarm.
@@ -107,7 +107,7 @@ func PrefixSpan(prefix string) Span {
 		return Span{From: NoEnd, To: NoEnd} // "\x00" is also the lowest possible key
 	}
 
-	// The span ends at the prefix with its last byte incremented. Trailing 0xff bytes cannot be
+	// The upper bound is the prefix with its last byte incremented. Trailing 0xff bytes cannot be
 	// incremented, so they are dropped.
 	end := []byte(prefix)
 	for i := len(end) - 1; i >= 0; i-- {
@@ -120,17 +120,17 @@ func PrefixSpan(prefix string) Span {
 }
 
 // RangeRequest is a serializable read, which a member serves from its local data. Keep spans short:
-// regardless of Limit, the server walks and counts the whole span, and blocks writes to its index while
-// it does.
+// regardless of Limit, the server walks the whole span to count its keys, and writes to the key index are
+// blocked in the meantime.
 type RangeRequest struct {
 	Span
 	Revision  int64 // revision to read at; 0 for the newest
 	Limit     int64 // maximum number of keys to return, in key order; 0 for no limit
 	CountOnly bool  // return only the count
-	KeysOnly  bool  // omit the values (up to 3.6, the server still reads them)
+	KeysOnly  bool  // omit the values (etcd 3.6 and earlier still read them)
 }
 
-// KeyValue is a key with its value. Value is empty for a deleted key, or if only keys were requested.
+// KeyValue is a key with its value. Value is empty if the key was deleted or only keys were requested.
 type KeyValue struct {
 	Key         []byte
 	Value       []byte
@@ -139,8 +139,8 @@ type KeyValue struct {
 	Created     bool // this change created the key (only set by Watch)
 	Deleted     bool // this change deleted the key (only set by Watch)
 
-	// Previous is the value before this change (only set by Watch). It is nil for a new key, or if
-	// the previous revision has been compacted.
+	// Previous is the value before this change (only set by Watch). It is nil if the key is new or the
+	// previous revision has been compacted.
 	Previous []byte
 }
 

@@ -27,7 +27,8 @@ import (
 const (
 	// longTimeout is for requests that are expected to finish. No test should ever reach it.
 	longTimeout = time.Minute
-	// hangTimeout is for observations that wait for a hanging request, and therefore use most of it.
+	// hangTimeout is for observations that wait for a request that never returns. Such an observation takes
+	// almost this long.
 	hangTimeout = 3 * time.Second
 )
 
@@ -53,10 +54,10 @@ type fakeServer struct {
 	tokensIssued int
 	certAuth     bool // the client certificate names a user, so no token is needed
 
-	quota     int64 // reported in Status
-	emulated  bool  // omit the IDs, as kine does
-	balanced  bool  // alternate between two members, as a load balancer does
-	responses atomic.Uint64
+	quota     int64         // reported in Status
+	emulated  bool          // omit the IDs, as kine does
+	balanced  bool          // alternate between two members, as a load balancer does
+	responses atomic.Uint64 // counts responses if balanced is set
 }
 
 // countingListener counts the connections that it accepts.
@@ -115,14 +116,14 @@ func (f *fakeServer) stop() {
 	server.Stop()
 }
 
-// set changes the server while it is running.
+// set calls change with f.mu held so that a running server can be reconfigured safely.
 func (f *fakeServer) set(change func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change()
 }
 
-// callCount returns how many requests for a method the server has received.
+// callCount returns how many requests for a given method the server has received.
 func (f *fakeServer) callCount(method string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -133,22 +134,22 @@ func (f *fakeServer) intercept(
 	ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler,
 ) (any, error) {
 	method := info.FullMethod[strings.LastIndex(info.FullMethod, "/")+1:]
-	given := metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)
+	sentTokens := metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)
 
 	f.mu.Lock()
 	f.calls[method]++
 	hook := f.hook
-	token := f.token
+	validToken := f.token
 	authEnabled := f.password != ""
 	certAuth := f.certAuth
 	f.mu.Unlock()
 
 	isPublic := method == "Authenticate" || method == "Status" // etcd serves these without a token
 	if authEnabled && !isPublic {
-		if len(given) == 0 && !certAuth {
+		if len(sentTokens) == 0 && !certAuth {
 			return nil, rpctypes.ErrGRPCUserEmpty
 		}
-		if len(given) > 0 && given[0] != token {
+		if len(sentTokens) > 0 && sentTokens[0] != validToken {
 			return nil, rpctypes.ErrGRPCInvalidAuthToken
 		}
 	}
@@ -226,13 +227,13 @@ func hang(methods ...string) func(context.Context, string) error {
 	}
 }
 
-// newTestClient returns the client of a cluster with a single endpoint.
+// newTestClient creates a cluster with a single endpoint and returns that endpoint's client.
 func newTestClient(t *testing.T, cfg config.Cluster, url string) *Client {
 	t.Helper()
 	return newTestCluster(t, cfg, url).Client(url)
 }
 
-// newTestCluster returns a cluster with the given endpoints. It is closed at the end of the test.
+// newTestCluster returns a cluster with the given endpoints. The cluster is closed at the end of the test.
 func newTestCluster(t *testing.T, cfg config.Cluster, endpoints ...string) *Cluster {
 	t.Helper()
 	return newLoggingCluster(t, io.Discard, cfg, endpoints...)
@@ -287,6 +288,7 @@ func (l *logBuffer) count(text string) int {
 	return strings.Count(l.text.String(), text)
 }
 
+// member returns a member with a loopback peer URL and the given client URLs.
 func member(id uint64, name string, urls ...string) *pb.Member {
 	return &pb.Member{ID: id, Name: name, PeerURLs: []string{"http://127.0.0.1:2380"}, ClientURLs: urls}
 }

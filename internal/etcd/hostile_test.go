@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// An unusable endpoint fails with a specific reason, rather than running into a timeout.
+// An unusable endpoint fails with a specific reason rather than simply timing out.
 func TestFailureReason(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	inAnHour := time.Now().Add(time.Hour)
@@ -83,15 +83,18 @@ func TestFailureReason(t *testing.T) {
 type endlessReader string
 
 func (e endlessReader) Read(p []byte) (int, error) {
-	n := copy(p, strings.Repeat(string(e), max(1, min(len(p), 4096)/len(e))))
-	return n, nil
+	const maxChunkBytes = 4096
+	repeats := max(1, min(len(p), maxChunkBytes)/len(e))
+	return copy(p, strings.Repeat(string(e), repeats)), nil
 }
 
 func TestMemberListIsBounded(t *testing.T) {
 	server := startFake(t, nil)
 	client := newTestClient(t, config.Cluster{}, server.url())
 
-	for i := range maxRows / 4 {
+	// Fill the list exactly to the limit. Each member takes one row, plus one for each of its three URLs.
+	const maxMembers = maxRows / 4
+	for i := range maxMembers {
 		m := &pb.Member{ID: uint64(i + 1), PeerURLs: []string{"a"}, ClientURLs: []string{"b", "c"}}
 		server.members = append(server.members, m)
 	}
@@ -99,8 +102,8 @@ func TestMemberListIsBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(list.Members) != maxRows/4 {
-		t.Errorf("%d members, want %d", len(list.Members), maxRows/4)
+	if len(list.Members) != maxMembers {
+		t.Errorf("%d members, want %d", len(list.Members), maxMembers)
 	}
 
 	server.set(func() { server.members = append(server.members, &pb.Member{ID: 1}) })
@@ -130,7 +133,8 @@ func TestNoProxyVariableIsRead(t *testing.T) {
 	web := httptest.NewServer(http.NotFoundHandler())
 	defer web.Close()
 
-	// Go never uses a proxy for loopback addresses, so also try a name that does not look like one.
+	// Go never uses a proxy for loopback addresses, so also try a name that does not look like a loopback
+	// address.
 	disguised := strings.Replace(server.url(), "127.0.0.1", "127.0.0.1.", 1)
 	for _, u := range []string{server.url(), disguised, "http://etcd.invalid:2379", "https://etcd.invalid:2379"} {
 		client := newTestClient(t, config.Cluster{}, u)
@@ -147,7 +151,7 @@ func TestNoProxyVariableIsRead(t *testing.T) {
 	}
 }
 
-// startTCPServer starts a TCP server that calls serve for each connection, and returns its address.
+// startTCPServer starts a TCP server that calls serve for each connection. It returns the server's address.
 func startTCPServer(t *testing.T, serve func(net.Conn)) string {
 	t.Helper()
 	listener := listen(t, "127.0.0.1:0")

@@ -33,11 +33,11 @@ const (
 // httpClient returns an HTTP/1.1 client that does not follow redirects. Each new connection uses the
 // current secrets.
 //
-// All requests share one connection. A member that has reached its connection limit still serves that
-// connection, whereas the kernel would accept a second one that never gets a response.
+// All requests share one connection. A member that has reached its connection limit keeps serving existing
+// connections, whereas a new connection would be accepted by the kernel but never served.
 func (d *dialer) httpClient() *http.Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		// The transport keeps dialing after the request has been canceled.
+		// Set a timeout because the transport keeps dialing after the request has been canceled.
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		return d.connect(ctx, "http/1.1")
@@ -68,7 +68,7 @@ func (d *dialer) httpURL() string {
 	}
 }
 
-// closeIdleHTTP closes the HTTP connections that no request is using.
+// closeIdleHTTP closes the client's idle HTTP connections.
 func (c *Client) closeIdleHTTP() {
 	c.metricsHTTP.CloseIdleConnections()
 	c.clockHTTP.CloseIdleConnections()
@@ -113,7 +113,7 @@ const (
 )
 
 // Quota returns the backend quota in bytes from /metrics, for versions whose Status does not include it.
-// The result is cached, because changing the quota requires a restart.
+// The result is cached because changing the quota requires a restart.
 func (c *Client) Quota(ctx context.Context) (int64, error) {
 	return c.quota.get(func() (int64, error) {
 		values, _, err := c.readMetrics(ctx, metricQuota)
@@ -121,8 +121,8 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 	})
 }
 
-// Process reads the endpoint's /metrics, and the member's clock from the Date header. It also refreshes
-// the value that Quota caches.
+// Process reads the endpoint's /metrics and estimates the member's clock skew from the Date header. It also
+// refreshes the value that Quota caches.
 func (c *Client) Process(ctx context.Context) (Process, error) {
 	c.keepMetricsConn.Store(true)
 	values, clock, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers, metricQuota)
@@ -153,8 +153,8 @@ func (c *Client) isDefragmenting(ctx context.Context) bool {
 	return err == nil && values[metricDefrag] > 0
 }
 
-// readMetrics reads the named unlabeled metrics from the endpoint's /metrics. It fails if the first of
-// them is missing.
+// readMetrics reads the named unlabeled metrics from the endpoint's /metrics. It fails if the first named
+// metric is missing. The other metrics are optional.
 func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]float64, ServerTime, error) {
 	resp, clock, err := c.metrics(ctx, "")
 	if err != nil {
@@ -187,16 +187,16 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 	return nil, clock, fmt.Errorf("metrics from %s do not include %s", c.dialer.url, required)
 }
 
-// parseMetricValue parses a sample value. ok is false if the value is malformed, negative, NaN or too large.
+// parseMetricValue parses a sample value. ok is false if the value is malformed, negative, NaN, or too large.
 func parseMetricValue(text string) (value float64, ok bool) {
-	const maxValue = math.MaxInt64 / 1000 // seconds must still fit in an int64 as milliseconds
+	const maxValue = math.MaxInt64 / 1000 // a timestamp in seconds must fit in an int64 as milliseconds
 
 	value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	return value, err == nil && value >= 0 && value < maxValue
 }
 
-// sendHTTP sends an HTTP request and reads the member's clock from the response. The measured interval
-// starts after the handshake, because a longer interval would make the reading less precise.
+// sendHTTP sends an HTTP request and reads the member's clock from the response. ServerTime.Sent is
+// recorded after the handshake because a shorter round trip makes the reading more precise.
 func (c *Client) sendHTTP(
 	ctx context.Context, client *http.Client, method, path, encoding string,
 ) (*http.Response, ServerTime, error) {
@@ -222,7 +222,7 @@ func (c *Client) sendHTTP(
 	}
 	req.Header.Set("User-Agent", "etcdops")
 
-	// Do not hold one of the member's connections for an occasional read of /metrics.
+	// Do not tie up one of the member's connections if /metrics is read only occasionally.
 	req.Close = client == c.metricsHTTP && !c.keepMetricsConn.Load()
 
 	resp, err := client.Do(req)
@@ -237,7 +237,7 @@ func (c *Client) sendHTTP(
 	return resp, clock, nil
 }
 
-// httpError converts an error from an http.Client to one that is suitable for logs.
+// httpError makes an error from an http.Client suitable for logging.
 func httpError(err error) error {
 	if urlErr, ok := errors.AsType[*url.Error](err); ok { // drop the URL from the message
 		err = urlErr.Err
@@ -249,7 +249,7 @@ func httpError(err error) error {
 	if isNotHTTP {
 		err = errNoHTTP
 	}
-	return fmt.Errorf("%.200w", err) // truncated, because it may contain data from the server
+	return fmt.Errorf("%.200w", err) // truncated because the message may contain data from the server
 }
 
 // errNoHTTP means that the port serves only gRPC, as with --listen-client-http-urls.

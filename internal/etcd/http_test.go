@@ -29,19 +29,21 @@ func TestServerTime(t *testing.T) {
 	})
 
 	before := time.Now()
-	at, err := client.ServerTime(t.Context())
-	if err != nil || at.Date.IsZero() {
-		t.Fatalf("ServerTime = %+v, %v", at, err)
+	clock, err := client.ServerTime(t.Context())
+	if err != nil || clock.Date.IsZero() {
+		t.Fatalf("ServerTime = %+v, %v", clock, err)
 	}
 
-	if at.Sent.Before(before) || at.Received.Before(at.Sent) || at.Received.After(time.Now()) {
-		t.Errorf("sent at %s and received at %s, want both in order and during the call", at.Sent, at.Received)
+	isOutsideCall := clock.Sent.Before(before) || clock.Received.After(time.Now())
+	if isOutsideCall || clock.Received.Before(clock.Sent) {
+		t.Errorf("sent at %s and received at %s, want both in order and during the call", clock.Sent, clock.Received)
 	}
 	if seen.Load() != "HEAD "+clockPath {
 		t.Errorf("got request %q, want HEAD %s", seen.Load(), clockPath)
 	}
 }
 
+// An entry in metrics_urls works with or without the /metrics path and a trailing slash.
 func TestMetricsURL(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -59,8 +61,8 @@ func TestMetricsURL(t *testing.T) {
 		cfg.MetricsURLs = map[string]string{"https://127.0.0.1:1": web.URL + suffix}
 		client := newTestClient(t, cfg, "https://127.0.0.1:1")
 
-		if at, err := client.ServerTime(t.Context()); err != nil || at.Date.IsZero() {
-			t.Errorf("%q: ServerTime = %+v, %v", suffix, at, err)
+		if clock, err := client.ServerTime(t.Context()); err != nil || clock.Date.IsZero() {
+			t.Errorf("%q: ServerTime = %+v, %v", suffix, clock, err)
 		}
 		if quota, err := client.Quota(t.Context()); err != nil || quota != 2<<30 {
 			t.Errorf("%q: Quota = %d, %v", suffix, quota, err)
@@ -69,16 +71,16 @@ func TestMetricsURL(t *testing.T) {
 }
 
 func TestQuota(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		body    string
 		want    int64
 		wantErr bool
 	}{
-		{body: "# HELP x\netcd_server_quota_backend_bytes 2.147483648e+09\nx 1\n", want: 2 << 30},
-		{body: "etcd_server_quota_backend_bytes 0\n", want: 0},
-		{body: "etcd_server_quota_backend_bytes NaN\n", wantErr: true},
-		{body: "etcd_server_quota_backend_bytes x\n", wantErr: true},
-		{body: "", wantErr: true},
+		"among other lines": {body: "# HELP x\netcd_server_quota_backend_bytes 2.147483648e+09\nx 1\n", want: 2 << 30},
+		"zero":              {body: "etcd_server_quota_backend_bytes 0\n", want: 0},
+		"NaN":               {body: "etcd_server_quota_backend_bytes NaN\n", wantErr: true},
+		"malformed":         {body: "etcd_server_quota_backend_bytes x\n", wantErr: true},
+		"missing":           {body: "", wantErr: true},
 	} {
 		var requests atomic.Int32
 		client := clientForHandler(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -90,12 +92,12 @@ func TestQuota(t *testing.T) {
 		for range 3 { // both results and errors are cached
 			quota, err := client.Quota(t.Context())
 			if (err != nil) != test.wantErr || quota != test.want {
-				t.Errorf("%.60q: got %d, %v; want %d, error %t", test.body, quota, err, test.want, test.wantErr)
+				t.Errorf("%s: got %d, %v; want %d, error %t", name, quota, err, test.want, test.wantErr)
 			}
 		}
 
 		if requests.Load() != 1 {
-			t.Errorf("%.60q: %d requests, want 1", test.body, requests.Load())
+			t.Errorf("%s: %d requests, want 1", name, requests.Load())
 		}
 	}
 }

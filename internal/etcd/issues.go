@@ -11,7 +11,7 @@ import (
 // Issue is a known bug in some versions of etcd.
 type Issue struct {
 	Number      string // number in etcd's issue tracker, or the ID of a security advisory
-	Severity    string // "critical" if data, quorum or access control is at risk, otherwise "warning"
+	Severity    string // "critical" if data, quorum, or access control is at risk, otherwise "warning"
 	Ranges      []VersionRange
 	Description string
 
@@ -23,20 +23,20 @@ type Issue struct {
 // VersionRange is a range of affected releases.
 type VersionRange struct {
 	From  string // first release with the issue
-	Fixed string // first release without it
+	Fixed string // first release with the fix
 }
 
-// contains reports whether v may be affected. That includes pre-releases of both From and Fixed.
+// contains reports whether v may be affected. Pre-releases of both From and Fixed count as affected.
 func (r VersionRange) contains(v semver.Version) bool {
 	release := semver.Version{Major: v.Major, Minor: v.Minor, Patch: v.Patch}
 	return !release.LessThan(*semver.New(r.From)) && v.LessThan(*semver.New(r.Fixed))
 }
 
-// Issues returns the known issues that are fixed in a patch release. Issues without a fix are omitted,
+// Issues returns the known issues that are fixed in a patch release. Issues without a fix are omitted
 // because an operator could do nothing about the alert except silence it.
 //
-// The ranges come from etcd's changelogs (CHANGELOG/CHANGELOG-3.x.md) and release notes. Where those
-// name only the fix, the range starts at the first release of the minor version.
+// The ranges come from etcd's changelogs (CHANGELOG/CHANGELOG-3.x.md) and release notes. Where these
+// sources name only the fixed release, the range starts at the first release of the minor version.
 func Issues() []Issue { return issues }
 
 var issues = []Issue{
@@ -197,8 +197,8 @@ var issues = []Issue{
 	},
 }
 
-// KnownIssues returns the issues that affect a version, as reported by Status. It returns nil if the
-// version cannot be parsed.
+// KnownIssues returns the issues that affect an etcd version, given in the format of Status.Version. It
+// returns nil if the version cannot be parsed.
 func KnownIssues(version string) []Issue {
 	v, err := semver.NewVersion(version)
 	if err != nil {

@@ -14,14 +14,14 @@ func hasIssue(version, number string) bool {
 	return slices.ContainsFunc(KnownIssues(version), func(i Issue) bool { return i.Number == number })
 }
 
-// Each range must stay within one minor version, because the table promises that a patch release fixes
-// the issue. An invalid version in a range would cause a panic during a scrape.
+// Each range must stay within one minor version because the table promises that a patch release fixes the
+// issue. An invalid version in a range would cause a panic during a scrape.
 func TestIssues(t *testing.T) {
-	name := regexp.MustCompile(`^(\d{4,5}|CVE-\d{4}-\d{4,}|GHSA(-[0-9a-z]{4}){3})$`)
+	validNumber := regexp.MustCompile(`^(\d{4,5}|CVE-\d{4}-\d{4,}|GHSA(-[0-9a-z]{4}){3})$`)
 	seen := map[string]bool{}
 
 	for _, i := range Issues() {
-		isComplete := name.MatchString(i.Number) && i.Description != "" && len(i.Ranges) > 0
+		isComplete := validNumber.MatchString(i.Number) && i.Description != "" && len(i.Ranges) > 0
 		hasSeverity := i.Severity == "critical" || i.Severity == "warning"
 		if !isComplete || !hasSeverity || seen[i.Number] {
 			t.Errorf("incomplete or duplicate issue %+v", i)
@@ -31,18 +31,19 @@ func TestIssues(t *testing.T) {
 		for _, r := range i.Ranges {
 			from := semver.New(r.From)
 			fixed := semver.New(r.Fixed)
-			last := *fixed
-			last.Patch--
+			lastAffected := *fixed
+			lastAffected.Patch--
 
 			sameMinor := from.Major == fixed.Major && from.Minor == fixed.Minor
-			matches := hasIssue(r.From, i.Number) && hasIssue(last.String(), i.Number) && !hasIssue(r.Fixed, i.Number)
-			if !sameMinor || !matches {
+			coversBothEnds := hasIssue(r.From, i.Number) && hasIssue(lastAffected.String(), i.Number)
+			if !sameMinor || !coversBothEnds || hasIssue(r.Fixed, i.Number) {
 				t.Errorf("issue %s: invalid range from %s to %s", i.Number, from, fixed)
 			}
 		}
 	}
 }
 
+// Issue 14685 affects 3.5.0 through 3.5.5. A version that cannot be parsed has no known issues.
 func TestKnownIssues(t *testing.T) {
 	for version, want := range map[string]bool{
 		"3.5.5":                    true,

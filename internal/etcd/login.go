@@ -15,18 +15,18 @@ import (
 // login holds the auth token for an endpoint. Authenticate writes a raft entry, so a token is reused
 // until a member rejects it.
 //
-// clientv3's built-in login is not used, because it runs when the client is created and before each
-// stream, so neither Status nor Snapshot would work without a quorum. It would also run separately for
-// concurrent requests, and again for each connection that Send opens.
+// This type replaces clientv3's built-in login, which runs when the client is created and before each
+// stream, and would therefore keep Status and Snapshot from working without a quorum. clientv3 would also
+// log in separately for concurrent requests and for each connection that Send opens.
 type login struct {
 	token     atomic.Pointer[string] // nil before the first login; empty if auth is disabled
-	semaphore chan struct{}          // held during Authenticate, so that requests share one login
+	semaphore chan struct{}          // held during Authenticate so that concurrent requests share one login
 }
 
 func newLogin() *login { return &login{semaphore: make(chan struct{}, 1)} }
 
-// withToken calls f with the auth token in its context, if a user is configured. It logs in when there is
-// no token yet or the member rejects the token.
+// withToken calls f and, if a user is configured, adds the auth token to f's context. It logs in when there
+// is no token yet or the member rejects the token.
 func (c *Client) withToken(ctx context.Context, conn *connection, f requestFunc) error {
 	if c.cluster.cfg.Auth.Username == "" {
 		return retryOldAuthRevision(ctx, conn, f)
@@ -53,7 +53,7 @@ func (c *Client) withToken(ctx context.Context, conn *connection, f requestFunc)
 	return f(addToken(ctx, c.login.token.Load()), conn.client)
 }
 
-// retryOldAuthRevision calls f up to three times while it fails with ErrAuthOldRevision. With
+// retryOldAuthRevision calls f up to three times, retrying only on ErrAuthOldRevision. With
 // --client-cert-auth, a member returns that error for requests that were in flight while a user or role
 // changed.
 func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) error {
@@ -66,9 +66,10 @@ func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) 
 	}
 }
 
-// firstLogin spends up to a third of the remaining time on obtaining a token. It returns an error only
-// if the credentials were rejected or the connection failed. Without a quorum, the cluster cannot issue
-// a token, but a request is still worth sending because some RPCs, such as Status, do not need a token.
+// firstLogin tries to obtain a token, using at most one-third of the time left until ctx expires. It
+// returns an error only if the credentials were rejected or the connection failed. Without a quorum, the
+// cluster cannot issue a token, but a request is still worth sending because some RPCs, such as Status, do
+// not need a token.
 func (c *Client) firstLogin(ctx context.Context, conn *connection) error {
 	ctx, cancel := withDeadlineFraction(ctx, 1.0/3)
 	defer cancel()
@@ -94,8 +95,7 @@ func addToken(ctx context.Context, token *string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, *token)
 }
 
-// authenticate requests a new auth token, unless another request has already replaced the
-// stale one.
+// authenticate requests a new auth token unless a concurrent request has already replaced the stale token.
 func (c *Client) authenticate(ctx context.Context, conn *connection, stale *string) error {
 	const method = "Authenticate"
 	if c.dialer.isTLS() && c.cluster.cfg.TLS.InsecureSkipVerify {
@@ -113,7 +113,7 @@ func (c *Client) authenticate(ctx context.Context, conn *connection, stale *stri
 		return nil
 	}
 
-	// Keep the stale token until there is a new one. etcd may attribute a request without a token to
+	// Keep the stale token until the login succeeds because etcd may attribute a request without a token to
 	// the user named in the client certificate.
 	r, err := conn.client.Authenticate(ctx, c.cluster.cfg.Auth.Username, conn.secrets.password)
 	if err == nil || errors.Is(err, rpctypes.ErrAuthNotEnabled) {
@@ -124,7 +124,7 @@ func (c *Client) authenticate(ctx context.Context, conn *connection, stale *stri
 
 	err = wrapError(method, contextError(ctx, err))
 	if Classify(err) == ReasonAuth {
-		// Force a login before the next request, so that even Status fails and the problem is reported.
+		// Force a login before the next request so that even Status fails and the problem is reported.
 		c.login.token.Store(nil)
 	}
 	return err

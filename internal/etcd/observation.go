@@ -15,30 +15,29 @@ import (
 	"time"
 )
 
-// Observation holds the responses of a cluster's endpoints at one point in time. It is plain data. The
-// metrics, the status page and the remediator's safety checks all read the same fields and interpret
-// them through the same methods.
+// Observation holds the responses of a cluster's endpoints at one point in time. The metrics, the status
+// page, and the remediator's safety checks all interpret these responses through the same methods.
 type Observation struct {
 	At        time.Time       // when the first request was sent
 	Took      time.Duration   // time until the last response
 	Endpoints []EndpointState // configured endpoints first
 
 	// Starved is true if requests timed out while this process spent most of its time waiting for a CPU.
-	// The members may well be healthy.
+	// In that case, the timeouts do not imply that the members are unhealthy.
 	Starved bool
 
 	// ClusterID is the ID that most voters report, or 0 if no voter responded.
 	ClusterID uint64
-	// Members is the member list that most endpoints report, sorted by ID. If ListErr is set, it is the
-	// last known list, if any.
+	// Members is the member list that most endpoints report, sorted by ID. If ListErr is set, Members holds
+	// the last known list, or nil if no list was ever received.
 	Members []MemberState
 	ListErr error // why Members is not current
 
 	Alarms    []Alarm
 	AlarmsErr error // why Alarms may be incomplete
 
-	// CompactRevision is the revision of the last compaction, or 0 if there has been none. It is only
-	// set with the Compaction option.
+	// CompactRevision is the revision of the last compaction, or 0 if the cluster has never been compacted.
+	// It is set only with the Compaction option.
 	CompactRevision int64
 	CompactErr      error
 
@@ -59,7 +58,7 @@ type EndpointState struct {
 	List    *MemberList // as the endpoint sees it
 	ListErr error
 
-	// Results of reading the probe key. The linearizable read involves the leader and a quorum, and the
+	// Results of reading the probe key. The linearizable read involves the leader and a quorum, whereas the
 	// serializable read is served locally. "Permission denied" counts as success.
 	ReadErr          error
 	ReadTook         time.Duration
@@ -80,7 +79,8 @@ type Process struct {
 	DefragInflight bool      // etcd_disk_defrag_inflight (since etcd 3.4.18)
 	SlowWatchers   int       // watchers that have not been sent the newest revision
 
-	// SkewMin and SkewMax bound the member's clock minus the local clock, based on one Date header.
+	// SkewMin and SkewMax bound the clock skew (member time minus local time), as estimated from a single
+	// Date header.
 	SkewMin time.Duration
 	SkewMax time.Duration
 }
@@ -106,7 +106,7 @@ var (
 	errNoEndpoint   = errors.New("no endpoint is known for the member")
 )
 
-// ConditionStatus is True, False or Unknown, as in Kubernetes.
+// ConditionStatus is True, False, or Unknown, as in Kubernetes.
 type ConditionStatus int
 
 // Possible values of Condition.Status.
@@ -135,7 +135,7 @@ func (e *EndpointState) CannotConnect() bool {
 
 // QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when the
 // fraction reaches 1. ok is false if the endpoint is down or the quota is unknown.
-func (e *EndpointState) QuotaUsed() (share float64, ok bool) {
+func (e *EndpointState) QuotaUsed() (fraction float64, ok bool) {
 	if !e.Up() || e.Quota <= 0 {
 		return 0, false
 	}
@@ -163,7 +163,7 @@ func (e *EndpointState) Defragmenting() bool {
 	return e.Process.DefragInflight
 }
 
-// DisplayName returns the member's name, or its ID if it has no name.
+// DisplayName returns the member's name, or its ID if the name is empty.
 func (m *MemberState) DisplayName() string { return cmp.Or(m.Name, FormatID(m.ID)) }
 
 // Healthy checks whether the member is serving requests. A voter must complete a linearizable read,
@@ -199,7 +199,7 @@ func (o *Observation) Voters() []MemberState {
 func QuorumSize(voters int) int { return voters/2 + 1 }
 
 // VoterHealth returns the health of each voter. Until a member list is available, each configured
-// endpoint stands in for a voter, and counts as unhealthy if it is down.
+// endpoint stands in for a voter and counts as unhealthy if it is down.
 func (o *Observation) VoterHealth() []Condition {
 	if len(o.Members) == 0 {
 		return o.configuredEndpointHealth()
@@ -234,8 +234,9 @@ func (o *Observation) configuredEndpointHealth() []Condition {
 	return health
 }
 
-// HasQuorum checks whether the cluster has a quorum. One successful linearizable read proves that it
-// does. The result is False only if the voters that may still be healthy are too few for a quorum.
+// HasQuorum checks whether the cluster has a quorum. One successful linearizable read is sufficient proof.
+// The result is False only if so many voters are known to be unhealthy that the others cannot form a
+// quorum.
 func (o *Observation) HasQuorum() Condition {
 	if slices.ContainsFunc(o.Endpoints, func(e EndpointState) bool { return e.Up() && e.ReadErr == nil }) {
 		return Condition{Status: True}
@@ -278,8 +279,8 @@ func (o *Observation) HasLeader() Condition {
 	}
 }
 
-// FailureTolerance returns how many more voters can fail before the quorum is lost. If the number is
-// unknown, for example because a voter cannot be observed, reason explains why.
+// FailureTolerance returns how many more voters can fail before quorum is lost. If the number cannot be
+// determined, as when a voter cannot be observed, reason explains why.
 func (o *Observation) FailureTolerance() (n int, reason string) {
 	voters := o.VoterHealth()
 	if len(voters) == 0 {
@@ -306,7 +307,7 @@ const (
 )
 
 // Views returns the value that each voter's endpoint reports for a property, keyed by URL. Learners are
-// omitted, because they refuse to list members and lag behind by design.
+// omitted because they refuse to list members and lag behind by design.
 func (o *Observation) Views(property string) map[string]string {
 	views := map[string]string{}
 	for i := range o.Endpoints {
@@ -327,9 +328,9 @@ func (o *Observation) Views(property string) map[string]string {
 	return views
 }
 
-// Disagreements returns a message for each sign that the endpoints do not form a single cluster. Voters
-// may report different cluster IDs, different member lists or no list at all, or a responding member may
-// be missing from the list.
+// Disagreements returns a message for each sign that the endpoints do not form a single cluster. The signs
+// are conflicting cluster IDs, conflicting member lists, a voter that returns no list, and a responding
+// member that is missing from the list.
 func (o *Observation) Disagreements() []string {
 	var messages []string
 	for _, property := range []string{ViewClusterID, ViewMembership} {
@@ -345,7 +346,8 @@ func (o *Observation) Disagreements() []string {
 			continue
 		}
 
-		if _, listed := o.Member(e.Status.MemberID); !listed && len(o.Members) > 0 {
+		_, isListed := o.Member(e.Status.MemberID)
+		if len(o.Members) > 0 && !isListed {
 			messages = append(messages, fmt.Sprintf("%s is served by member %s, which is not in the member list",
 				e.URL, FormatID(e.Status.MemberID)))
 		}
@@ -356,8 +358,8 @@ func (o *Observation) Disagreements() []string {
 	return messages
 }
 
-// oneURLPerView returns a sorted list with one endpoint for each distinct value that voters report for a
-// property. It picks the lowest URL, so that the result is stable.
+// oneURLPerView groups the voters' endpoints by the value they report for a property and returns one URL
+// per group, in sorted order. It picks each group's lowest URL so that the result is stable.
 func (o *Observation) oneURLPerView(property string) []string {
 	lowestURL := map[string]string{}
 	for url, view := range o.Views(property) {
@@ -368,11 +370,11 @@ func (o *Observation) oneURLPerView(property string) []string {
 	return slices.Sorted(maps.Values(lowestURL))
 }
 
-// Join derives ClusterID and Members from what most endpoints report. It also updates the Quota and
-// Failure fields of the endpoints.
+// Join derives ClusterID and Members from what most endpoints report. It also updates each endpoint's Quota
+// and Failure fields.
 //
-// lastList is the member list to fall back on if no endpoint returned one, and may be nil. lastMember maps
-// each endpoint to the member that last responded there.
+// lastList is the fallback in case no endpoint returned a member list, and may be nil. lastMember maps each
+// endpoint to the member that last responded there.
 func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
@@ -380,8 +382,8 @@ func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
 			e.Quota = e.Status.DBQuota
 		}
 
-		// Headless Services and Docker remove the DNS name of a member that has stopped. If the endpoint
-		// has responded before, a missing name therefore does not indicate a DNS problem.
+		// Headless Services and Docker remove a member's DNS name when the member stops, so a missing name
+		// does not indicate a DNS problem if the endpoint has responded before.
 		hasResponded := lastMember[e.URL] != 0
 		dnsErr, isDNSErr := errors.AsType[*net.DNSError](e.StatusErr)
 		nameIsMissing := isDNSErr && dnsErr.IsNotFound
@@ -462,7 +464,7 @@ func (o *Observation) majorityList() *MemberList {
 	return best.list
 }
 
-// newMemberState combines a member with the responses from its endpoint. e is nil if it has no endpoint.
+// newMemberState combines a member with the responses from its endpoint. e is nil if no endpoint is known.
 func newMemberState(m Member, e *EndpointState) MemberState {
 	if e == nil {
 		err := errNoEndpoint
@@ -480,7 +482,7 @@ func newMemberState(m Member, e *EndpointState) MemberState {
 	return state
 }
 
-// Member returns the member with the given ID, and whether it is in the member list.
+// Member returns the member with the given ID and reports whether it is in the member list.
 func (o *Observation) Member(id uint64) (MemberState, bool) {
 	i := slices.IndexFunc(o.Members, func(m MemberState) bool { return m.ID == id })
 	if i < 0 {
@@ -495,6 +497,7 @@ func (o *Observation) MemberName(id uint64) string {
 	return m.Name
 }
 
+// memberList converts o.Members back to a MemberList.
 func (o *Observation) memberList() *MemberList {
 	list := &MemberList{ClusterID: o.ClusterID}
 	for _, m := range o.Members {
@@ -550,8 +553,8 @@ func (o *Observation) HealthyVoters() []MemberState {
 	return slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return m.Healthy().Status != True })
 }
 
-// LowestQuota returns the lowest quota among the reachable members in bytes, or 0 if none is known. Before
-// etcd 3.6, the quota is only available from /metrics, which k3s and RKE2 serve only on loopback.
+// LowestQuota returns the lowest quota, in bytes, among the reachable members, or 0 if no quota is known.
+// Before etcd 3.6, the quota is only available from /metrics, which k3s and RKE2 serve only on loopback.
 func (o *Observation) LowestQuota() int64 {
 	var lowest int64
 	for _, m := range o.Reachable() {
@@ -570,8 +573,9 @@ func (o *Observation) HasAlarm(alarmType string) bool {
 	return slices.ContainsFunc(o.Alarms, func(a Alarm) bool { return a.Type == alarmType })
 }
 
-// NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm. It relies on the
-// healthy voters, if any, because a partitioned member keeps reporting an alarm after it is disarmed.
+// NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm. If any voters are
+// healthy, only their reports count because a partitioned member keeps reporting an alarm that has been
+// disarmed.
 func (o *Observation) NoSpace() bool {
 	voters := o.HealthyVoters()
 	if len(voters) == 0 {
@@ -589,7 +593,7 @@ func (o *Observation) NoSpace() bool {
 }
 
 // MemberForReads chooses a member for expensive reads. It returns the healthy follower with the fastest
-// linearizable read, or the leader if no follower is healthy. The result is false if no voter is healthy.
+// linearizable read, or the leader if no follower is healthy. The boolean is false if no voter is healthy.
 func (o *Observation) MemberForReads() (MemberState, bool) {
 	healthy := slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return !m.Up() || m.ReadErr != nil })
 	if len(healthy) == 0 {
@@ -598,15 +602,15 @@ func (o *Observation) MemberForReads() (MemberState, bool) {
 
 	slices.SortFunc(healthy, func(a, b MemberState) int { return cmp.Compare(a.ReadTook, b.ReadTook) })
 	for _, m := range healthy {
-		if m.Status.Leader != m.ID {
+		if isFollower := m.Status.Leader != m.ID; isFollower {
 			return m, true
 		}
 	}
 	return healthy[0], true
 }
 
-// Fingerprint returns a string that is the same for two lists if they have the same cluster ID and the
-// same members, in any order.
+// Fingerprint returns a canonical form of the list. Two lists have the same fingerprint if they have the
+// same cluster ID and the same members, in any order.
 func (l *MemberList) Fingerprint() string {
 	members := slices.Clone(l.Members)
 	for i := range members {

@@ -5,6 +5,7 @@ package etcd_test
 import (
 	"context"
 	"errors"
+	"math"
 	"net"
 	"slices"
 	"testing"
@@ -14,7 +15,7 @@ import (
 )
 
 func TestConditions(t *testing.T) {
-	const unknown = -9 // stands for an unknown failure tolerance
+	const unknown = math.MinInt // stands for an unknown failure tolerance
 	lastList := etcdtest.Cluster(3).Endpoints[0].List
 	failAll := func(o *etcd.Observation, reason etcd.Reason) {
 		for i := range o.Endpoints {
@@ -23,20 +24,20 @@ func TestConditions(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		change    func(o *etcd.Observation)
-		lastList  *etcd.MemberList
-		quorum    etcd.ConditionStatus
-		tolerance int
+		change        func(o *etcd.Observation)
+		lastList      *etcd.MemberList
+		wantQuorum    etcd.ConditionStatus
+		wantTolerance int
 	}{
 		"healthy": {
-			change:    func(*etcd.Observation) {},
-			quorum:    etcd.True,
-			tolerance: 1,
+			change:        func(*etcd.Observation) {},
+			wantQuorum:    etcd.True,
+			wantTolerance: 1,
 		},
 		"one member is down": {
-			change:    func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[2], etcd.ReasonRefused) },
-			quorum:    etcd.True,
-			tolerance: 0,
+			change:        func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[2], etcd.ReasonRefused) },
+			wantQuorum:    etcd.True,
+			wantTolerance: 0,
 		},
 		"two members are down": {
 			change: func(o *etcd.Observation) {
@@ -44,48 +45,48 @@ func TestConditions(t *testing.T) {
 				etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
 				o.Endpoints[0].ReadErr = context.DeadlineExceeded
 			},
-			quorum:    etcd.False,
-			tolerance: -2,
+			wantQuorum:    etcd.False,
+			wantTolerance: -2,
 		},
 		"all members are down": {
-			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
-			lastList:  lastList,
-			quorum:    etcd.False,
-			tolerance: -2,
+			change:        func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
+			lastList:      lastList,
+			wantQuorum:    etcd.False,
+			wantTolerance: -2,
 		},
 		"all are down, and no member list was ever seen": {
-			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
-			quorum:    etcd.False,
-			tolerance: -2,
+			change:        func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
+			wantQuorum:    etcd.False,
+			wantTolerance: -2,
 		},
 		"wrong certificate": {
-			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonTLS) },
-			lastList:  lastList,
-			quorum:    etcd.Unknown,
-			tolerance: unknown,
+			change:        func(o *etcd.Observation) { failAll(o, etcd.ReasonTLS) },
+			lastList:      lastList,
+			wantQuorum:    etcd.Unknown,
+			wantTolerance: unknown,
 		},
 		"two of three configured": {
-			change:    func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:2] },
-			quorum:    etcd.True,
-			tolerance: unknown,
+			change:        func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:2] },
+			wantQuorum:    etcd.True,
+			wantTolerance: unknown,
 		},
 		"two of three configured, both down": {
 			change: func(o *etcd.Observation) {
 				o.Endpoints = o.Endpoints[:2]
 				failAll(o, etcd.ReasonRefused)
 			},
-			lastList:  lastList,
-			quorum:    etcd.False,
-			tolerance: unknown,
+			lastList:      lastList,
+			wantQuorum:    etcd.False,
+			wantTolerance: unknown,
 		},
 		"one exporter per host, its member is down": {
 			change: func(o *etcd.Observation) {
 				o.Endpoints = o.Endpoints[:1]
 				failAll(o, etcd.ReasonRefused)
 			},
-			lastList:  lastList,
-			quorum:    etcd.Unknown,
-			tolerance: unknown,
+			lastList:      lastList,
+			wantQuorum:    etcd.Unknown,
+			wantTolerance: unknown,
 		},
 	} {
 		o := etcdtest.Cluster(3)
@@ -94,42 +95,42 @@ func TestConditions(t *testing.T) {
 
 		got := o.HasQuorum()
 		lacksReason := got.Status != etcd.True && got.Reason == ""
-		if got.Status != test.quorum || lacksReason {
-			t.Errorf("%s: quorum %v, want %v", name, got, test.quorum)
+		if got.Status != test.wantQuorum || lacksReason {
+			t.Errorf("%s: quorum %v, want %v", name, got, test.wantQuorum)
 		}
 
 		n, reason := o.FailureTolerance()
 		if reason != "" {
 			n = unknown
 		}
-		if n != test.tolerance {
-			t.Errorf("%s: tolerance %d (%s), want %d", name, n, reason, test.tolerance)
+		if n != test.wantTolerance {
+			t.Errorf("%s: tolerance %d (%s), want %d", name, n, reason, test.wantTolerance)
 		}
 	}
 }
 
-// If a DNS name disappears, the member counts as down. Other DNS errors leave its state unknown.
+// A member whose DNS name disappears counts as down. Other DNS errors leave the member's state unknown.
 func TestNamesDisappear(t *testing.T) {
 	lastMember := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
 
 	for name, test := range map[string]struct {
 		err        *net.DNSError
 		lastMember map[string]uint64
-		quorum     etcd.ConditionStatus
+		wantQuorum etcd.ConditionStatus
 	}{
 		"the names have resolved before": {
 			err:        &net.DNSError{IsNotFound: true},
 			lastMember: lastMember,
-			quorum:     etcd.False,
+			wantQuorum: etcd.False,
 		},
 		"the names have never resolved": {
-			err:    &net.DNSError{IsNotFound: true},
-			quorum: etcd.Unknown,
+			err:        &net.DNSError{IsNotFound: true},
+			wantQuorum: etcd.Unknown,
 		},
 		"the name server is down": {
 			err:        &net.DNSError{IsTimeout: true},
 			lastMember: lastMember,
-			quorum:     etcd.Unknown,
+			wantQuorum: etcd.Unknown,
 		},
 	} {
 		o := etcdtest.Cluster(3)
@@ -140,8 +141,8 @@ func TestNamesDisappear(t *testing.T) {
 		}
 
 		o.Join(nil, test.lastMember)
-		if got := o.HasQuorum(); got.Status != test.quorum {
-			t.Errorf("%s: quorum %v, want %v", name, got, test.quorum)
+		if got := o.HasQuorum(); got.Status != test.wantQuorum {
+			t.Errorf("%s: quorum %v, want %v", name, got, test.wantQuorum)
 		}
 	}
 }

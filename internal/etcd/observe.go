@@ -13,36 +13,36 @@ import (
 	"time"
 )
 
-// ObserveOption is a set of options for Observe. Most of them request data that only some callers need.
+// ObserveOption is a bit set of options for Observe. Most options request data that only some callers need.
 type ObserveOption uint8
 
 const (
-	// Certificates reads the certificates at the client and peer URLs. It performs at most one
-	// handshake per URL every 10 minutes.
+	// Certificates reads the certificates presented at the client and peer URLs, with at most one handshake
+	// per URL every 10 minutes.
 	Certificates ObserveOption = 1 << iota
 	// Compaction determines the compacted revision.
 	Compaction
 	// Processes reads each member's /metrics and clock, and refreshes the quota.
 	Processes
-	// FailFast waits only briefly for endpoints that were down in the last observation. A slow
-	// endpoint then stays down until an observation without FailFast, so do not use it for every call.
+	// FailFast waits only briefly for endpoints that were down in the last observation. Do not set it on
+	// every call, or a slow endpoint will never be reported as up again.
 	FailFast
 )
 
 // failFastTimeout is how long FailFast waits for an endpoint that was down.
 const failFastTimeout = 400 * time.Millisecond
 
-// Observe queries all endpoints concurrently. It returns no later than the deadline of ctx, with the
-// responses that have arrived by then. A hanging endpoint does not affect the results for the others.
+// Observe queries all endpoints concurrently. If ctx expires first, Observe returns the responses received
+// so far. An unresponsive endpoint does not affect the results for the others.
 func (c *Cluster) Observe(ctx context.Context, options ObserveOption) *Observation {
 	c.reloadSecrets()
 
 	c.mu.Lock()
-	isFirst := c.lastList == nil
+	noListYet := c.lastList == nil
 	c.mu.Unlock()
 
-	// Discover the endpoints in advance, so that even the first observation includes all of them.
-	if c.cfg.Discover && isFirst {
+	// Discover the endpoints in advance so that even the first observation includes all of them.
+	if c.cfg.Discover && noListYet {
 		discoveryCtx, cancel := withDeadlineFraction(ctx, 1.0/2)
 		c.observe(discoveryCtx, 0)
 		cancel()
@@ -50,8 +50,8 @@ func (c *Cluster) Observe(ctx context.Context, options ObserveOption) *Observati
 	return c.observe(ctx, options)
 }
 
-// observe takes one observation in two rounds. The first sends the independent requests to all endpoints,
-// and the second sends those that depend on the results of the first.
+// observe takes one observation in two rounds. The first round queries every endpoint. The second round
+// uses those responses to find the compacted revision, read peer certificates, and explain timeouts.
 func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observation {
 	o := &Observation{At: time.Now()}
 	stopWatchingScheduling := watchScheduling()
@@ -70,7 +70,7 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	failFastCtx, cancelFailFast := context.WithTimeout(firstRoundCtx, failFastTimeout)
 	defer cancelFailFast()
 
-	// A check for a defragmentation may start in the first round and finish in the second.
+	// The defragmentation check needs its own context because it may span both rounds.
 	defragCtx, cancelDefrag := context.WithCancel(ctx)
 	defer cancelDefrag()
 
@@ -109,11 +109,11 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	}
 	group.Wait()
 
-	c.join(o) // again, because the second round may have changed failure reasons
+	c.join(o) // the second round may have changed the failure reasons
 	o.Took = time.Since(o.At)
 
-	// Do not remember failures caused by a cancellation or a lack of local CPU time, because they do not
-	// reflect the state of the cluster.
+	// Do not remember failures caused by cancellation or local CPU starvation, which say nothing about the
+	// state of the cluster.
 	canceled := errors.Is(ctx.Err(), context.Canceled)
 	if !canceled && !o.Starved {
 		c.recordFailures(o)
@@ -136,7 +136,7 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	return failure != "" && !wasBusy
 }
 
-// join records which member serves each endpoint, and calls o.Join with the state from earlier observations.
+// join records which member serves each endpoint and calls o.Join with the state from earlier observations.
 func (c *Cluster) join(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,18 +149,18 @@ func (c *Cluster) join(o *Observation) {
 	o.Join(c.lastList, c.lastMember)
 }
 
-// endpointObserver sends the requests of one observation to one endpoint.
+// endpointObserver queries one endpoint during an observation.
 type endpointObserver struct {
 	client   *Client
 	result   *EndpointState
 	options  ObserveOption
 	failFast bool // the endpoint was down, and the caller does not want to wait for it
 
-	// isDefragmenting reads /metrics on the first call, and returns the same result on later calls.
+	// isDefragmenting reads /metrics on the first call and returns the same result on later calls.
 	isDefragmenting func() bool
 }
 
-// start sends the requests of the first round in goroutines of group.
+// start sends the first round of requests concurrently. The caller waits for them with group.
 func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	c := o.client
 	e := o.result
@@ -177,7 +177,7 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	group.Go(func() {
 		o.readStatus(ctx, wasConnected)
 
-		if e.Up() && e.Status.DBQuota == 0 { // Status includes the quota since 3.6
+		if e.Up() && e.Status.DBQuota == 0 { // before 3.6, Status does not include the quota
 			group.Go(func() {
 				readProcess() // caches the quota, which saves a second read of /metrics
 				e.Quota, _ = c.Quota(ctx)
@@ -185,7 +185,7 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 		}
 
 		// If Status opened a new connection, the certificates are already cached, which saves a handshake.
-		// Errors are ignored, because StatusErr already reports an endpoint that is down.
+		// Errors are ignored because StatusErr already reports an endpoint that is down.
 		needsCertificates := o.options&Certificates != 0 && c.dialer.isTLS()
 		if needsCertificates && ctx.Err() == nil {
 			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
@@ -193,15 +193,15 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	})
 
 	group.Go(func() { e.List, e.ListErr = c.MemberList(ctx) })
-	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, true) })
-	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, false) })
+	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, linearizableRead) })
+	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, serializableRead) })
 }
 
 // readStatus calls Status and, if that fails, determines the reason.
 func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
-	// Check for a defragmentation once Status has used half of its time, because the defragmentation may
-	// be over by the time Status times out. Skip this on a new connection, where the delay may be due to
-	// the handshake, and with the Processes option, which reads /metrics anyway.
+	// A defragmentation may be over by the time Status times out, so check for it halfway to the deadline.
+	// Skip the check if the connection is new (the handshake may explain the delay) or if the Processes
+	// option already reads /metrics.
 	deadline, hasDeadline := ctx.Deadline()
 	readsMetrics := o.options&Processes != 0
 	if hasDeadline && wasConnected && !readsMetrics {
@@ -227,15 +227,15 @@ func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 }
 
 // explainTimeout finds out whether a member whose Status timed out is stalled or is being defragmented.
-// It sends its requests in goroutines of group.
+// The result is available after group.Wait returns.
 func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitGroup) {
 	e := o.result
 	if e.Failure != ReasonTimeout {
 		return
 	}
 
-	// The member is stalled if it served MemberList or serves an HTTP request, since neither needs the
-	// database. With failFast, there is no time for the HTTP request.
+	// The member is stalled if it still responds to MemberList or to an HTTP request, neither of which
+	// needs the database. With failFast, there is no time for the HTTP request.
 	listedMembers := e.ListErr == nil
 	e.Stalled = listedMembers
 	if !listedMembers && !o.failFast {
@@ -259,7 +259,7 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 	})
 }
 
-// probe reads the probe key and returns how long that took.
+// probe reads the probe key and returns how long the read took.
 func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, error) {
 	start := time.Now()
 	err := c.Read(ctx, linearizable, 0)
@@ -269,20 +269,22 @@ func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, e
 	return time.Since(start), err
 }
 
-// endpointOf chooses the endpoint that represents a member, or returns nil if there is none. It prefers
-// an endpoint that is up, then one that passed the linearizable read, then a configured one.
+// endpointOf chooses the endpoint that represents a member, or returns nil if the member has no endpoint.
+// The criteria, in order of priority, are that the endpoint is up, passed the linearizable read, and is
+// configured rather than discovered.
 func endpointOf(m Member, endpoints []EndpointState, lastMember map[string]uint64) *EndpointState {
-	rank := func(e *EndpointState) (n int) {
+	// Each criterion outweighs all the later criteria combined.
+	rank := func(e *EndpointState) (score int) {
 		if e.Up() {
-			n += 4
+			score += 4
 		}
 		if e.ReadErr == nil {
-			n += 2
+			score += 2
 		}
 		if !e.Discovered {
-			n++
+			score++
 		}
-		return n
+		return score
 	}
 
 	var best *EndpointState
@@ -320,8 +322,8 @@ func containsURL(urls []string, endpoint string) bool {
 	})
 }
 
-// readPeerCertificates reads the certificates at all peer URLs in goroutines of group. It skips
-// unreachable URLs, because a firewall may block access to the peer port.
+// readPeerCertificates fills in o.PeerCertificates, which is complete after group.Wait returns. An
+// unreachable peer URL is not an error, because a firewall may block the peer port.
 func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGroup, o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -359,8 +361,8 @@ func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGrou
 	}
 }
 
-// recordFailures stores the state of each endpoint for the next observation, and logs the endpoints that
-// have gone down or recovered.
+// recordFailures stores each endpoint's state for the next observation and logs the endpoints that have
+// gone down or recovered.
 func (c *Cluster) recordFailures(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

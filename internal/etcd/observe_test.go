@@ -16,11 +16,11 @@ import (
 // An endpoint that goes down is logged only once.
 func TestFirstObservation(t *testing.T) {
 	t.Parallel()
-	server := startFake(t, nil)
+	discovered := startFake(t, nil)
 	hung := startFake(t, nil)
 	other := startFake(t, nil)
 	hung.hook = hang("Status", "MemberList", "Range")
-	other.members = append(other.members, member(1, "a", other.url()), member(2, "b", server.url()))
+	other.members = append(other.members, member(1, "a", other.url()), member(2, "b", discovered.url()))
 
 	var log logBuffer
 	c := newLoggingCluster(t, &log, config.Cluster{Discover: true}, hung.url(), other.url())
@@ -30,8 +30,10 @@ func TestFirstObservation(t *testing.T) {
 			t.Errorf("reason %q (%v), want a timeout", reason, err)
 		}
 	}
-	if got := len(c.Endpoints()); got != 3 || server.callCount("Status") != 2 {
-		t.Errorf("got %d endpoints and %d requests to the discovered one, want 3 and 2", got, server.callCount("Status"))
+
+	requests := discovered.callCount("Status")
+	if got := len(c.Endpoints()); got != 3 || requests != 2 {
+		t.Errorf("got %d endpoints and %d requests to the discovered endpoint, want 3 and 2", got, requests)
 	}
 
 	hung.set(func() { hung.hook = nil })
@@ -43,7 +45,7 @@ func TestFirstObservation(t *testing.T) {
 	}
 }
 
-// This test runs observations and discovery concurrently for the race detector.
+// This test has no assertions. It runs observations and discovery concurrently to expose data races.
 func TestObserveConcurrently(t *testing.T) {
 	server := startFake(t, nil)
 	c := newTestCluster(t, config.Cluster{Discover: true}, server.url())
@@ -82,7 +84,8 @@ func TestObserveWithHangingEndpoint(t *testing.T) {
 		t.Errorf("got members %v (%v), want only member a", o.Members, o.ListErr)
 	}
 
-	// The compacted revision is found last, which only works if the deadline has not passed by then.
+	// The compacted revision is found in the second round, which succeeds only if the first round left it
+	// time.
 	if err := errors.Join(o.CompactErr, o.AlarmsErr); err != nil {
 		t.Error(err)
 	}

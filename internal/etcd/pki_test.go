@@ -45,13 +45,16 @@ func newAuthority(t *testing.T, name string) *authority {
 	return &authority{cert: cert, key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
 }
 
-// issue issues a certificate for both server and client use. Without names, it is valid for 127.0.0.1.
-func (a *authority) issue(t *testing.T, name string, notAfter time.Time, names ...string) (certPEM, keyPEM []byte) {
+// issue issues a certificate for both server and client use. If no DNS names are given, the certificate is
+// valid for 127.0.0.1.
+func (a *authority) issue(
+	t *testing.T, commonName string, notAfter time.Time, names ...string,
+) (certPEM, keyPEM []byte) {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()),
-		Subject:      pkix.Name{CommonName: name},
+		Subject:      pkix.Name{CommonName: commonName},
 		NotBefore:    time.Now().Add(-time.Hour),
 		NotAfter:     notAfter,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
@@ -80,7 +83,7 @@ func (a *authority) serverConfig(t *testing.T, notAfter time.Time, clients *auth
 	return conf
 }
 
-// writeClientFiles writes the CA and a client key pair to dir, and returns a configuration that uses them.
+// writeClientFiles writes the CA and a client key pair to dir and returns a configuration that uses them.
 func (a *authority) writeClientFiles(t *testing.T, dir string) config.Cluster {
 	t.Helper()
 	cfg := config.Cluster{TLS: config.TLS{
@@ -103,6 +106,8 @@ func writeFile(t *testing.T, name string, data []byte) {
 	}
 }
 
+// must returns a function that fails the test if err is not nil and otherwise returns value. Call it as
+// must(f())(t).
 func must[T any](value T, err error) func(testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
@@ -113,7 +118,7 @@ func must[T any](value T, err error) func(testing.TB) T {
 	}
 }
 
-// eventually polls until the condition holds.
+// eventually polls holds until it returns true, and fails the test after longTimeout.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(longTimeout)

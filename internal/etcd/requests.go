@@ -21,7 +21,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxRows limits the number of members plus URLs in a member list, because each becomes a time series.
+// maxRows limits the combined number of members and URLs in a member list because each member and each URL
+// becomes a time series.
 const maxRows = 1024
 
 // Status calls the Maintenance.Status RPC.
@@ -105,6 +106,12 @@ func redactUser(advertised []string) []string {
 	return urls
 }
 
+// Values for the linearizable parameter of Read.
+const (
+	linearizableRead = true
+	serializableRead = false
+)
+
 // Read performs a count-only read of the probe key, so no value is loaded or sent. A linearizable read
 // involves the leader and a quorum, whereas a serializable read is served locally. A revision of 0 means
 // the current revision.
@@ -171,9 +178,9 @@ func (c *Client) HashKV(ctx context.Context, revision int64) (KVHash, error) {
 	}, err
 }
 
-// Watch calls f for all changes in the span, including their values, until ctx is done, f returns an
-// error, or the watch fails. It starts at the given revision, or with the next change if revision is 0.
-// It returns ErrCompacted if the revision has been compacted.
+// Watch passes batches of changes in the span, including values, to f until ctx is done, f returns an
+// error, or the watch fails. It starts at the given revision, or with the next change if revision is 0. It
+// returns ErrCompacted if the revision has been compacted.
 func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(WatchBatch) error) error {
 	const method = "Watch"
 	streamCtx, cancel := context.WithCancel(ctx) // closes the stream
@@ -224,9 +231,9 @@ func newWatchBatch(r *pb.WatchResponse) WatchBatch {
 	return batch
 }
 
-// openWatch opens a watch and waits until the server has created it, so that Client.send can detect an
-// expired token and log in again. It uses the gRPC stub because clientv3's Watch reconnects forever,
-// which would make a member that is down look idle.
+// openWatch opens a watch and waits until the server has created it so that Client.send can detect an
+// expired token and log in again. It uses the gRPC stub because clientv3's Watch reconnects forever, which
+// would make a member that is down look idle.
 func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreateRequest) (pb.Watch_WatchClient, error) {
 	const maxEventBytes = 2 * maxRangeBytes // an event contains both the old and the new value
 	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxEventBytes))
@@ -252,8 +259,8 @@ func receiveWatch(stream pb.Watch_WatchClient) (*pb.WatchResponse, error) {
 	return r, watchError(r)
 }
 
-// watchError returns the reason why the server canceled a watch, or nil if it did not. The server sends
-// the reason as text only.
+// watchError returns an error if the response says that the server canceled the watch. The server sends the
+// reason only as text, without a gRPC code.
 func watchError(r *pb.WatchResponse) error {
 	if !r.GetCanceled() {
 		return nil

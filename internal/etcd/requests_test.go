@@ -61,6 +61,7 @@ func TestRangeThatHangs(t *testing.T) {
 	}
 }
 
+// An emulator such as kine is reported as not_etcd rather than as a cluster that has lost quorum.
 func TestEmulatedEtcd(t *testing.T) {
 	server := startFake(t, nil)
 	server.emulated = true
@@ -84,6 +85,7 @@ func confirmWatch(stream pb.Watch_WatchServer) error {
 	return stream.Send(&pb.WatchResponse{Created: true, Header: &pb.ResponseHeader{Revision: 40}})
 }
 
+// putEvent returns a put event. A version of 1 means that the put created the key.
 func putEvent(key string, version int64) *mvccpb.Event {
 	kv := &mvccpb.KeyValue{Key: []byte(key), Value: []byte("value"), ModRevision: 41, Version: version}
 	return &mvccpb.Event{Type: mvccpb.Event_PUT, Kv: kv}
@@ -146,12 +148,12 @@ func TestWatchIsRefused(t *testing.T) {
 	c := newTestCluster(t, config.Cluster{}, url)
 
 	denied := status.Convert(rpctypes.ErrGRPCPermissionDenied).Message()
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		response *pb.WatchResponse
 		want     error
 	}{
-		{response: &pb.WatchResponse{Canceled: true, CompactRevision: 30}, want: ErrCompacted},
-		{response: &pb.WatchResponse{Canceled: true, CancelReason: denied}, want: ErrPermissionDenied},
+		"compacted": {response: &pb.WatchResponse{Canceled: true, CompactRevision: 30}, want: ErrCompacted},
+		"denied":    {response: &pb.WatchResponse{Canceled: true, CancelReason: denied}, want: ErrPermissionDenied},
 	} {
 		for _, beforeCreation := range []bool{true, false} {
 			server.set(func() {
@@ -167,14 +169,15 @@ func TestWatchIsRefused(t *testing.T) {
 
 			err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 1, func(WatchBatch) error { return nil })
 			isAuthFailure := Classify(err) == ReasonAuth
-			if !errors.Is(err, test.want) || isAuthFailure != errors.Is(err, ErrPermissionDenied) {
-				t.Errorf("canceled before creation %t: got %v, want %v", beforeCreation, err, test.want)
+			wantAuthFailure := errors.Is(test.want, ErrPermissionDenied)
+			if !errors.Is(err, test.want) || isAuthFailure != wantAuthFailure {
+				t.Errorf("%s (before creation: %t): got %v, want %v", name, beforeCreation, err, test.want)
 			}
 		}
 	}
 }
 
-// A watch renews an expired token.
+// Watch logs in again if the member rejects an expired token.
 func TestWatchRenewsItsToken(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
 	url := server.url()
@@ -201,7 +204,7 @@ func TestWatchRenewsItsToken(t *testing.T) {
 		if !errors.Is(err, errStopWatch) {
 			t.Errorf("got %v, want the callback's error", err)
 		}
-		server.set(func() { server.token = "another" })
+		server.set(func() { server.token = "another" }) // invalidates the token for the next watch
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// secrets holds the credentials from the CA, certificate, key and password files.
+// secrets holds the credentials from the CA, certificate, key, and password files.
 type secrets struct {
 	files       secretFiles
 	tls         *tls.Config
@@ -31,7 +31,7 @@ type secretFiles struct {
 	password string
 }
 
-// readSecretFiles reads the files that are configured.
+// readSecretFiles reads the credential files named in cfg.
 func readSecretFiles(cfg *config.Cluster) (secretFiles, error) {
 	var files secretFiles
 	for _, file := range []struct {
@@ -82,7 +82,7 @@ func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
 	return s, nil
 }
 
-// loadTLS parses the certificates and the key in s.files, and creates the TLS configuration.
+// loadTLS parses the certificates and the key in s.files and creates the TLS configuration.
 func (s *secrets) loadTLS(cfg config.TLS) error {
 	s.tls = &tls.Config{
 		MinVersion:         tls.VersionTLS12,
@@ -108,11 +108,11 @@ func (s *secrets) loadTLS(cfg config.TLS) error {
 			return fmt.Errorf("%s and %s: %w", cfg.CertFile, cfg.KeyFile, err)
 		}
 
-		// Send the certificate regardless of which CAs the server accepts, so that the server reports an
-		// untrusted certificate instead of a missing one.
+		// Send the certificate regardless of which CAs the server accepts. The server then reports the
+		// certificate as untrusted rather than missing.
 		s.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		s.tls.Certificates = []tls.Certificate{pair}
-		s.clientChain, _ = parseCertificates([]byte(s.files.cert)) // X509KeyPair has already validated it
+		s.clientChain, _ = parseCertificates([]byte(s.files.cert)) // X509KeyPair has already validated the file
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Reading a pipe would block the scrape, and reading a huge file would exhaust the memory.
+	// Reading a pipe would block the scrape, and reading a huge file would exhaust memory.
 	if !info.Mode().IsRegular() || info.Size() > maxCertificateFileBytes {
 		return nil, fmt.Errorf("%s: not a regular file of at most %d MiB", name, maxCertificateFileBytes>>20)
 	}
@@ -178,9 +178,9 @@ func (c *Cluster) currentSecrets() (*secrets, error) {
 	return c.secrets, nil
 }
 
-// reloadSecrets reads the files again, so that a rotated certificate or password takes effect
-// without a restart. If a file is invalid, for example because it is only partly written, the
-// previous secrets stay in use.
+// reloadSecrets rereads the credential files so that a rotated certificate or password takes effect without
+// a restart. If a file is invalid, for example because it is only partly written, the previous secrets stay
+// in use.
 func (c *Cluster) reloadSecrets() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

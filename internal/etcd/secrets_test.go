@@ -15,6 +15,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
+// Each step changes the credential files and reloads them. Valid changes take effect, whereas invalid files
+// are logged once and leave the previous secrets in use.
 func TestSecretsRotation(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, "first")
@@ -101,6 +103,7 @@ func TestSecretsRotation(t *testing.T) {
 	}
 }
 
+// If the credentials have never been loaded, every request fails, but the cause is logged only once.
 func TestSecretsUnreadableFromTheStart(t *testing.T) {
 	for _, test := range []struct {
 		name   string
@@ -134,7 +137,7 @@ func TestSecretsUnreadableFromTheStart(t *testing.T) {
 	}
 }
 
-// Rotating the credentials does not interrupt requests that are in flight.
+// Rotating the credentials does not interrupt in-flight requests.
 func TestRotationDoesNotFailRequestsUnderWay(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, "ca")

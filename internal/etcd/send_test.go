@@ -26,7 +26,7 @@ func send(ctx context.Context, c *Cluster, url string, member uint64) error {
 	})
 }
 
-// A request for a specific member is not sent if a different member responds, or if a load balancer
+// A request for a specific member is not sent if a different member responds or if a load balancer
 // alternates between members.
 func TestSendNeedsTheMember(t *testing.T) {
 	server := startFake(t, nil)
@@ -49,14 +49,15 @@ func TestSendNeedsTheMember(t *testing.T) {
 	}
 
 	server.balanced = true
-	for member := range uint64(2) {
-		if err := defragment(member + 1); !errors.Is(err, ErrOtherMember) || sent != 1 {
+	for _, member := range []uint64{1, 2} {
+		if err := defragment(member); !errors.Is(err, ErrOtherMember) || sent != 1 {
 			t.Errorf("one of two members: error %v, sent %d times", err, sent)
 		}
 	}
 }
 
-// A change is sent only once, because the member may have executed it even though the response was lost.
+// A request that modifies the cluster is sent only once because the member may have executed it even though
+// the response was lost.
 func TestSendOnce(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
@@ -107,7 +108,8 @@ func TestSendOnce(t *testing.T) {
 	}
 }
 
-// If the connection is lost after the member was confirmed, a new one could reach a different member.
+// Send does not reconnect after it has confirmed the member, because a new connection could reach a
+// different member.
 func TestSendStaysWithTheMember(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
@@ -125,7 +127,7 @@ func TestSendStaysWithTheMember(t *testing.T) {
 	}
 }
 
-// A member rejects an expired token before it executes the request, so sending it once more is safe.
+// A member rejects an expired token before it executes the request, so the request can safely be resent.
 func TestSendRenewsTheToken(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
 	url := server.url()
@@ -135,14 +137,15 @@ func TestSendRenewsTheToken(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	server.set(func() { server.token = "another" })
+	server.set(func() { server.token = "another" }) // invalidates the client's token
 	if err := send(t.Context(), c, url, 0); err != nil {
 		t.Error(err)
 	}
 	if n := server.callCount("Alarm"); n != 3 {
-		t.Errorf("sent %d times, want 3", n)
+		t.Errorf("sent %d times, want 3 (the first request, the rejected request, and its retry)", n)
 	}
 
+	// If the new token is rejected too, Send gives up after one retry.
 	server.set(func() {
 		server.hook = func(_ context.Context, method string) error {
 			if method == "Alarm" {

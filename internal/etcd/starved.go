@@ -34,7 +34,7 @@ func watchScheduling() (stop func() (starved bool)) {
 		took := time.Since(began)
 		close(done)
 
-		// Without delays, the sleeps add up to the elapsed time.
+		// Any elapsed time that the sleeps do not account for was spent waiting for a CPU.
 		count := <-sleeps + 1 // includes the sleep that was interrupted
 		slept := time.Duration(count) * schedulingInterval
 		return slept < took/2

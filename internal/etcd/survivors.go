@@ -10,10 +10,10 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// Survivors returns the members that are still responding after the cluster has lost its quorum, ordered
-// from the newest data to the oldest. It returns nil if the cluster has a quorum.
+// Survivors returns the members that are still responding after the cluster has lost quorum, starting with
+// the member that has the newest data. It returns nil if the cluster has a quorum.
 //
-// Unlike HasQuorum, it needs neither a member list nor access to the other members, and it ignores
+// Unlike HasQuorum, Survivors needs neither a member list nor access to the other members, and it ignores
 // endpoints that belong to another cluster.
 func (o *Observation) Survivors() []MemberState {
 	own := o.ownEndpoints()
@@ -29,7 +29,7 @@ func (o *Observation) Survivors() []MemberState {
 		}
 	}
 
-	// At the same revision, prefer members that are not corrupt. Then prefer voters, because a learner
+	// At the same revision, prefer members that are not corrupt. Then prefer voters because a learner
 	// cannot serve a snapshot in etcd 3.4.
 	slices.SortStableFunc(survivors, func(a, b MemberState) int {
 		return cmp.Or(
@@ -43,8 +43,8 @@ func (o *Observation) Survivors() []MemberState {
 }
 
 // showsQuorum reports whether an endpoint's responses are evidence of a quorum. Without a quorum, a
-// linearizable read times out. A read that is rejected instead, such as after an election or under the
-// CORRUPT alarm, therefore counts as evidence too.
+// linearizable read times out. A read that is rejected outright, as happens after an election or during a
+// CORRUPT alarm, therefore implies a quorum just as a successful read does.
 func showsQuorum(e EndpointState) bool {
 	leaderChanged := errors.Is(e.ReadErr, rpctypes.ErrLeaderChanged)
 	reportsLeader := e.Status.Leader != 0 && !e.Status.Learner // a learner never notices that its leader is gone
@@ -55,7 +55,7 @@ func showsQuorum(e EndpointState) bool {
 }
 
 // ownEndpoints returns the endpoints that are up and belong to the configured cluster.
-// If they report different cluster IDs, compareGroups decides which cluster is the configured one.
+// If they report different cluster IDs, compareGroups decides which cluster the configuration refers to.
 func (o *Observation) ownEndpoints() []EndpointState {
 	var own []EndpointState
 	for _, e := range o.Endpoints {
@@ -76,9 +76,9 @@ func (o *Observation) ownEndpoints() []EndpointState {
 // compareGroups compares the responding endpoints of two clusters. The result is positive if a is more
 // likely than b to be the configured cluster.
 //
-// A simple majority is unreliable, because most members may be down. The cluster that accounts for the most
-// configured endpoints wins. Ties go to the cluster with more responding endpoints, and then to one without
-// a quorum.
+// A simple majority is unreliable because most members may be down. The cluster that accounts for the most
+// configured endpoints wins. Ties go to the cluster with more responding endpoints, and then to the cluster
+// that has lost quorum.
 func (o *Observation) compareGroups(a, b []EndpointState) int {
 	aLostQuorum := !slices.ContainsFunc(a, showsQuorum)
 	bLostQuorum := !slices.ContainsFunc(b, showsQuorum)
@@ -112,7 +112,7 @@ func (o *Observation) configuredEndpointsOf(group []EndpointState) (count int) {
 }
 
 // listedMember returns the member that serves endpoint e. The name is empty if no endpoint in the group
-// lists the member. Learners, for example, do not return a member list.
+// lists the member, as when only learners respond (they return no member list).
 func listedMember(group []EndpointState, e EndpointState) Member {
 	for _, other := range group {
 		if other.List == nil {
@@ -127,7 +127,7 @@ func listedMember(group []EndpointState, e EndpointState) Member {
 	return Member{ID: e.Status.MemberID, Learner: e.Status.Learner}
 }
 
-// isCorrupt reports whether the member has a CORRUPT alarm for itself in its Status.
+// isCorrupt reports whether the member's Status includes a CORRUPT alarm for that same member.
 func (e *EndpointState) isCorrupt() bool {
 	return slices.ContainsFunc(e.Status.Errors, func(text string) bool {
 		alarm, _ := parseAlarm(text)

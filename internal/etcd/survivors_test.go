@@ -17,7 +17,7 @@ func TestSurvivors(t *testing.T) {
 	// Each case starts with three members that serve every request except a linearizable read.
 	for name, test := range map[string]struct {
 		change func(e []etcd.EndpointState)
-		want   []int // indexes of endpoints
+		want   []int // indexes of the survivors' endpoints; nil if the cluster has a quorum
 	}{
 		"one read succeeds": {
 			change: func(e []etcd.EndpointState) { e[2].ReadErr = nil },

@@ -13,7 +13,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// startFakeWithAuth starts a server that requires a password, and returns a configuration with that password.
+// startFakeWithAuth starts a server that requires a password. It also returns a configuration with that
+// password.
 func startFakeWithAuth(t *testing.T) (*fakeServer, config.Cluster) {
 	t.Helper()
 	server := startFake(t, nil)
@@ -27,13 +28,14 @@ func startFakeWithAuth(t *testing.T) (*fakeServer, config.Cluster) {
 // expectReadsSucceed sends many concurrent requests and expects all of them to succeed.
 func expectReadsSucceed(t *testing.T, client *Client) {
 	t.Helper()
-	for _, err := range concurrently(16, func() error { return client.Read(t.Context(), true, 0) }) {
+	for _, err := range concurrently(16, func() error { return client.Read(t.Context(), linearizableRead, 0) }) {
 		if err != nil {
 			t.Error(err)
 		}
 	}
 }
 
+// Concurrent requests share one login, both initially and after the token expires.
 func TestTokenIsShared(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
 	client := newTestClient(t, cfg, server.url())
@@ -72,7 +74,7 @@ func TestPasswordIsChanged(t *testing.T) {
 		server.certAuth = true
 	})
 	for range 3 {
-		for _, err := range concurrently(16, func() error { return client.Read(t.Context(), true, 0) }) {
+		for _, err := range concurrently(16, func() error { return client.Read(t.Context(), linearizableRead, 0) }) {
 			if Classify(err) != ReasonAuth {
 				t.Errorf("got %v, want an authentication error", err)
 			}
@@ -84,7 +86,7 @@ func TestPasswordIsChanged(t *testing.T) {
 	expectReadsSucceed(t, client)
 }
 
-// Without a quorum, etcd cannot issue a token but still responds to Status.
+// Without a quorum, etcd cannot issue a token, but Status does not need a token and must still succeed.
 func TestStatusWithoutToken(t *testing.T) {
 	t.Parallel()
 	for name, hook := range map[string]func(context.Context, string) error{
@@ -107,12 +109,12 @@ func TestStatusWithoutToken(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		if err := c.Client(server.url()).Read(ctx, true, 0); err == nil {
+		if err := c.Client(server.url()).Read(ctx, linearizableRead, 0); err == nil {
 			t.Errorf("%s: a read succeeded without a token", name)
 		}
 
 		server.set(func() { server.hook = nil }) // there is a leader again
-		if err := c.Client(server.url()).Read(t.Context(), true, 0); err != nil {
+		if err := c.Client(server.url()).Read(t.Context(), linearizableRead, 0); err != nil {
 			t.Errorf("%s: the read failed after the recovery: %v", name, err)
 		}
 	}
@@ -135,19 +137,20 @@ func TestPasswordOnlyOverVerifiedTLS(t *testing.T) {
 	}
 }
 
-// With --client-cert-auth, a member rejects requests while a role is changing. They are retried.
+// With --client-cert-auth, a member rejects requests while a role is changing. The client retries those
+// requests.
 func TestRoleChanges(t *testing.T) {
 	server := startFake(t, nil)
 	client := newTestClient(t, config.Cluster{}, server.url())
 
 	server.hook = func(context.Context, string) error {
-		if server.callCount("Range") < 3 {
+		if server.callCount("Range") < 3 { // only the last of three attempts succeeds
 			return rpctypes.ErrGRPCAuthOldRevision
 		}
 		return nil
 	}
 
-	if err := client.Read(t.Context(), false, 0); err != nil {
+	if err := client.Read(t.Context(), serializableRead, 0); err != nil {
 		t.Error(err)
 	}
 }

@@ -14,11 +14,12 @@ import (
 )
 
 const (
-	// maxInitialValues is how many values are read for the initial estimate of a region. Each can be up to 1.5 MiB.
+	// maxInitialValues is how many values are read for a region's initial estimate. The number is small
+	// because each value can be up to 1.5 MiB.
 	maxInitialValues = 3
-	// recordOverhead is about how many bytes etcd stores in addition to a key and its value.
+	// recordOverhead is the approximate number of bytes that etcd stores in addition to a key and its value.
 	recordOverhead = 50
-	// maxSampleBytes is the number of bytes after which the sampling of a region stops.
+	// maxSampleBytes is how many bytes are sampled from a region before sampling stops.
 	maxSampleBytes = 16 << 20
 	// maxListedBytes limits the estimated size of the values that etcd may load for one keys-only request.
 	maxListedBytes = 64 << 20
@@ -40,7 +41,7 @@ const (
 	Complete               // reads all values
 )
 
-// limits bounds the work that is done for one estimate. Each Effort has its own limits.
+// limits bounds the work done for one estimate. Each Effort has its own limits.
 type limits struct {
 	maxSearchRequests int   // no more directories are opened after this many requests
 	maxDirectoryParts int   // beyond this many parts, the rest of a directory is estimated as a whole
@@ -62,21 +63,21 @@ func (e Effort) limits() limits {
 	}
 }
 
-// region is a span of keys below one directory, with an estimate of their size.
+// region is a span of keys under one directory, along with their estimated size.
 type region struct {
 	span       etcd.Span
 	directory  string
 	root       string // root of the Kubernetes API server that owns the keys, if any
 	keys       int64
-	meanBytes  int64 // mean size of a key with its value
+	meanBytes  int64 // mean size of a key and its value
 	canOpen    bool  // the region is a whole directory that may have subdirectories
 	hasObjects bool  // at least one value looks like a Kubernetes object
 }
 
 func (r region) bytes() int64 { return r.keys * r.meanBytes }
 
-// estimator divides the keys into regions. Each region is sampled separately, so that many small keys in
-// one directory cannot hide a few large values in another.
+// estimator divides the keys into regions. Each region is sampled separately so that many small keys in one
+// directory cannot hide a few large values in another.
 type estimator struct {
 	limits
 	api      API
@@ -87,11 +88,12 @@ type estimator struct {
 	largeSpans map[[2]string]etcd.RangeResponse
 }
 
-// Range implements API on top of e.api. It counts the requests, and replaces an empty start key, which
-// etcd rejects.
+// Range implements API on top of e.api. It counts the requests and replaces an empty start key, which etcd
+// rejects.
 //
-// Counting a directory, reading its first values and opening it would each make etcd walk all of its keys.
-// To avoid that, a count also fetches the first values, and the response is cached if the span is large.
+// Counting a directory, reading its first values, and opening it would each make etcd walk all of its keys.
+// To avoid the repeated walks, a count request also fetches the first values, and the response is cached if
+// the span is large.
 func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
 	e.requests++
 	if len(req.From) == 0 {
@@ -122,7 +124,7 @@ func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.Rang
 	return response, nil
 }
 
-// trackLargest adds an object to e.objects if it is among the largest ones read so far.
+// trackLargest adds an object to e.objects if it is one of the largest objects read so far.
 func (e *estimator) trackLargest(object Object) {
 	if slices.ContainsFunc(e.objects, func(known Object) bool { return known.Key == object.Key }) {
 		return
@@ -133,8 +135,8 @@ func (e *estimator) trackLargest(object Object) {
 	e.objects = e.objects[:min(len(e.objects), maxEstimateObjects)]
 }
 
-// estimate returns regions that together cover all keys below a directory. It opens the largest directories
-// first, until the search budget is used up, and then samples or measures each region.
+// estimate returns regions that together cover all keys under a directory. It opens directories, largest
+// first, until it has sent maxSearchRequests requests, and then samples or measures each region.
 func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
 	var regions []region
 	pending := []region{{directory: directory, canOpen: true}}
@@ -160,7 +162,7 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 	return regions, e.sampleAll(ctx, regions)
 }
 
-// measureAll replaces the estimate of each region with the actual size of its values.
+// measureAll replaces each region's estimate with the actual size of the region's values.
 func (e *estimator) measureAll(ctx context.Context, regions []region) error {
 	for i := range regions {
 		if err := e.measure(ctx, &regions[i]); err != nil {
@@ -170,8 +172,8 @@ func (e *estimator) measureAll(ctx context.Context, regions []region) error {
 	return nil
 }
 
-// sampleAll shares the sampling requests among the regions. It sorts the regions and samples the small ones
-// first, so that the requests they do not need are left for the larger ones.
+// sampleAll divides maxSampleRequests among the regions. It sorts regions in place and starts with the
+// smallest so that larger regions can use any leftover requests.
 func (e *estimator) sampleAll(ctx context.Context, regions []region) error {
 	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
 
@@ -193,7 +195,7 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 		return nil, err
 	}
 
-	// If the scan reached its limit of parts, cover the remaining keys with one part that is never opened.
+	// If the scan reached maxDirectoryParts, cover the remaining keys with one part that is never opened.
 	if s.ungroupedKeys > 0 && len(s.parts) > 0 {
 		last := s.parts[len(s.parts)-1]
 		s.parts = append(s.parts, part{from: last.to, to: prefixEnd(s.prefix), leaf: true})
@@ -238,8 +240,9 @@ func (e *estimator) newRegion(ctx context.Context, directory string, p part) (re
 	}
 	r.keys = response.Count
 
-	// If none of the first keys is in a subdirectory, assume that there are no subdirectories, because
-	// opening a flat directory would list all of its keys. "/" and the known roots are always worth opening.
+	// If none of the first keys is in a subdirectory, assume that the directory is flat and leave it
+	// unopened because opening it would list all of its keys. The exceptions are "/" and the known roots,
+	// which are always worth opening.
 	hasDirectories := r.directory == "/" || kubernetes.IsKnownRoot(r.directory)
 	for _, kv := range response.Keys {
 		r.meanBytes += storedBytes(kv) / int64(len(response.Keys))
@@ -252,16 +255,17 @@ func (e *estimator) newRegion(ctx context.Context, directory string, p part) (re
 	return r, nil
 }
 
-// sample improves the estimate of a region with the values of up to maxSamples random keys.
+// sample refines a region's estimate by reading the values of up to maxSamples random keys.
 func (e *estimator) sample(ctx context.Context, r *region, maxSamples int) error {
 	if r.meanBytes == 0 { // the region is empty
 		return nil
 	}
-	if min(r.keys, int64(maxSamples)) <= maxInitialValues { // the initial estimate already used this many values
+	// Sampling is pointless unless it reads more values than the initial estimate did.
+	if min(r.keys, int64(maxSamples)) <= maxInitialValues {
 		return nil
 	}
 
-	// List fewer keys if the values are large, because etcd may load the values even for a keys-only request.
+	// List fewer keys if the values are large because etcd may load the values even for a keys-only request.
 	limit := min(e.maxSampleKeys, maxListedBytes/r.meanBytes+1)
 	listing, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
@@ -297,14 +301,14 @@ func (e *estimator) measure(ctx context.Context, r *region) error {
 	}
 
 	var totalBytes, valuesRead int64
-	rest := r.span
-	if len(rest.From) == 0 { // etcd rejects an empty key
-		rest.From = []byte{0}
+	unread := r.span
+	if len(unread.From) == 0 { // etcd rejects an empty key
+		unread.From = []byte{0}
 	}
 
 	limit := int64(maxPageValues)
 	for valuesRead < r.keys {
-		response, err := e.api.Range(ctx, etcd.RangeRequest{Span: rest, Limit: limit})
+		response, err := e.api.Range(ctx, etcd.RangeRequest{Span: unread, Limit: limit})
 		if etcd.IsTooLarge(err) && limit > safePageValues {
 			limit = safePageValues
 			continue
@@ -322,7 +326,7 @@ func (e *estimator) measure(ctx context.Context, r *region) error {
 			valuesRead++
 		}
 		r.meanBytes = totalBytes / valuesRead
-		rest.From = keyAfter(response.Keys[len(response.Keys)-1].Key)
+		unread.From = keyAfter(response.Keys[len(response.Keys)-1].Key)
 	}
 	return nil
 }

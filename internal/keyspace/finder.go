@@ -12,9 +12,9 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// Finder looks for a Kubernetes prefix, or counts all keys, in a cluster whose configured prefix has no
-// keys. It caches its results, so it is cheap enough to use after every scan. It is safe for concurrent
-// use, and the zero value is ready to use.
+// Finder examines a cluster whose configured prefix has no keys. It looks for a Kubernetes prefix or counts
+// all keys, and it caches the results, so it is cheap enough to use after every scan. A Finder is safe for
+// concurrent use, and the zero value is ready to use.
 type Finder struct {
 	mu               sync.Mutex
 	root             string
@@ -22,8 +22,8 @@ type Finder struct {
 	keysAtLastSearch int64  // number of keys when a custom root was last searched for
 }
 
-// Root returns the prefix of a Kubernetes API server. If there is none, it returns the number of keys
-// instead, as counted by Keys.
+// Root returns the prefix of a Kubernetes API server. If no such prefix is found, Root instead returns the
+// number of keys, as counted by Keys.
 func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -60,7 +60,7 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 	return "", keys, nil
 }
 
-// Keys counts all keys, except for the bookkeeping keys of the API server and the remediator.
+// Keys counts all keys except those that the API server and the remediator use for bookkeeping.
 func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -90,9 +90,10 @@ func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	return max(keys, 0), nil
 }
 
-// searchAllRoots returns a default root that has any keys, or else a custom root, or else an empty string.
+// searchAllRoots returns the first default root that has any keys, falling back to a search for a custom
+// root. It returns an empty string if no root is found.
 func searchAllRoots(ctx context.Context, api API) (string, error) {
-	// Check all keys below the default roots, because an etcd that stores only events has no namespaces.
+	// Check all keys under the default roots because an etcd that stores only events has no namespaces.
 	root, err := findDefaultRoot(ctx, api, allKeyBounds)
 	if err != nil || root != "" {
 		return root, err
@@ -119,13 +120,13 @@ func findDefaultRoot(ctx context.Context, api API, boundsOf func(root string) []
 	return "", nil
 }
 
-// namespaceBounds returns the bounds of the Namespace objects below root.
+// namespaceBounds returns the bounds of the Namespace objects under root.
 func namespaceBounds(root string) []string {
 	namespaces := kubernetes.NamespacesPrefix(root)
 	return []string{namespaces, prefixEnd(namespaces)}
 }
 
-// allKeyBounds returns bounds that divide all keys below root into several spans.
+// allKeyBounds returns bounds that divide all keys under root into several spans.
 func allKeyBounds(root string) []string {
 	return slices.Concat([]string{root}, splitPointsOf(root, kubernetes.EventsPrefix(root)), []string{prefixEnd(root)})
 }

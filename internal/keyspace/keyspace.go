@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package keyspace counts the keys below a prefix, in total and by group. A group is
-// the path segment after the prefix: a resource below /registry/, a namespace below
-// /registry/events/.
+// Package keyspace counts the keys under a prefix, in total and by group. A group is the path segment after
+// the prefix, such as a resource under /registry/ or a namespace under /registry/events/.
 //
 // For a Range request, etcd walks its index over the whole span, regardless of the limit, and blocks
-// writers while it does: 20,000 keys take 5 ms, and a million take 0.26 s. A scan therefore counts one
-// group at a time, and pauses after each large group for as long as the request took.
+// writers in the meantime. Walking 20,000 keys takes 5 ms, and walking a million takes 0.26 s. A scan
+// therefore counts one group at a time and pauses after each large group for as long as the request took.
 package keyspace
 
 import (
@@ -22,14 +21,15 @@ import (
 )
 
 const (
-	// fewKeys is how many keys etcd walks in about the time that an empty request takes.
+	// fewKeys is the size of a cheap span. Walking this many keys takes etcd about as long as serving an
+	// empty request.
 	fewKeys = 1500
 	// maxWindowKeys is the most keys that one request should walk. Larger groups are split.
 	maxWindowKeys = 20_000
-	// maxParts limits the parts, and thus the requests, per scan. Any remaining keys only count toward
-	// the total.
+	// maxParts limits the number of parts, and thus of requests, per scan. Keys beyond the last part count
+	// toward the total but not toward any group.
 	maxParts = 20_000
-	// maxPageKeys is how many keys one request lists when they are directly below the prefix.
+	// maxPageKeys is the page size for listing keys that are directly under the prefix.
 	maxPageKeys = 1000
 	// maxSplitLength is how many bytes after the prefix are considered when a span is split. Kubernetes keys
 	// are shorter.
@@ -41,7 +41,7 @@ type API interface {
 	Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error)
 }
 
-// Group is a path segment and the number of keys below it.
+// Group is a path segment and the number of keys under it.
 type Group struct {
 	Name []byte
 	Keys int64
@@ -49,9 +49,9 @@ type Group struct {
 
 // Result is the outcome of a scan.
 type Result struct {
-	Keys        int64   // total number of keys below the prefix
+	Keys        int64   // total number of keys under the prefix
 	Groups      []Group // the largest groups, in descending order
-	Leaf        int64   // keys directly below the prefix
+	Leaf        int64   // keys directly under the prefix
 	Other       int64   // keys that are in neither Groups nor Leaf
 	TotalGroups int     // number of groups, including those not in Groups
 
@@ -59,8 +59,8 @@ type Result struct {
 	RequestTime time.Duration // total duration of the requests
 }
 
-// Counter counts the keys below one prefix, and reuses what it learned in the previous scan. It is not
-// safe for concurrent use.
+// Counter counts the keys under one prefix. Each scan starts from the groups that the previous scan found.
+// It is not safe for concurrent use.
 type Counter struct {
 	prefix    string
 	maxGroups int    // limit for Result.Groups
@@ -73,8 +73,8 @@ func New(prefix string, maxGroups int) *Counter {
 	return &Counter{prefix: prefix, maxGroups: maxGroups}
 }
 
-// Scan counts the keys. Each scan may use a different member. If it fails, the Counter is unchanged, and only
-// Requests and RequestTime are set in the result.
+// Scan counts the keys. Each scan may use a different member. If a scan fails, the Counter is unchanged and
+// only Requests and RequestTime are set in the result.
 func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	s := &scan{api: api, prefix: c.prefix, partsLeft: maxParts - len(c.parts), pageSize: 1}
 	if len(c.parts) == 0 {
@@ -98,7 +98,7 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 }
 
 // FindRoot searches the parent directory for the prefix of a Kubernetes API server, such as OpenShift's
-// /kubernetes.io/ or a custom /k8s/prod/. It returns an empty string if there is none.
+// /kubernetes.io/ or a custom /k8s/prod/. It returns an empty string if no such prefix is found.
 func FindRoot(ctx context.Context, api API, parent string) (string, error) {
 	const maxCandidates = 20 // only the subdirectories with the most keys are checked
 	top, err := New(parent, maxCandidates).Scan(ctx, api)
@@ -115,7 +115,8 @@ func FindRoot(ctx context.Context, api API, parent string) (string, error) {
 			}
 		}
 
-		if parent == "/" { // descend only one level, because --etcd-prefix rarely has more than two segments
+		// Descend only one level because --etcd-prefix rarely has more than two segments.
+		if parent == "/" {
 			if deeper, err := FindRoot(ctx, api, root); err != nil || deeper != "" {
 				return deeper, err
 			}
@@ -124,7 +125,7 @@ func FindRoot(ctx context.Context, api API, parent string) (string, error) {
 	return "", nil
 }
 
-// result adds up the parts of each group, and lists the maxGroups largest groups.
+// result adds up the parts of each group and lists the maxGroups largest groups.
 func (s *scan) result(maxGroups int) Result {
 	r := Result{Keys: s.ungroupedKeys, Requests: s.requests, RequestTime: s.requestTime}
 	groups := map[string]int64{}

@@ -20,7 +20,7 @@ import (
 // store is an in-memory etcd member.
 type store struct {
 	keys         []string // sorted
-	deniedPrefix string   // reads below it are denied
+	deniedPrefix string   // reads under this prefix are denied
 	requests     int
 	maxWalked    int // most keys walked by a single request
 	walked       int // keys walked by all requests
@@ -67,7 +67,7 @@ func (s *store) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeRes
 	return response, ctx.Err()
 }
 
-// counts returns the true number of keys in each group, and of those directly below the prefix as __leaf__.
+// counts returns the true number of keys in each group. Keys directly under the prefix count as __leaf__.
 func (s *store) counts(prefix string) map[string]int64 {
 	counts := map[string]int64{}
 	for _, key := range s.keys {
@@ -115,6 +115,8 @@ func numbered(format string, n int) []string {
 	return keys
 }
 
+// Scans handle empty segments, binary keys, and names that sort next to a slash. Each prefix is scanned twice
+// because the second scan reuses the parts from the first.
 func TestOddKeys(t *testing.T) {
 	s := newStore(slices.Concat(
 		numbered("/r/kube/%d", 5),
@@ -132,12 +134,13 @@ func TestOddKeys(t *testing.T) {
 	}
 }
 
-// TestRandomKeys uses a small alphabet, so that groups appear and disappear and names are prefixes of
-// each other.
+// TestRandomKeys uses a small alphabet so that groups appear and disappear and names are prefixes of each
+// other.
 func TestRandomKeys(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		alphabet := []string{"a", "b", "-", ".", "0", "/", "\x00", "\xff"}[:3+random.IntN(6)]
+		alphabetSize := 3 + random.IntN(6) // 3 to 8
+		alphabet := []string{"a", "b", "-", ".", "0", "/", "\x00", "\xff"}[:alphabetSize]
 		key := func() string {
 			var text strings.Builder
 			for range random.IntN(9) {
@@ -164,7 +167,7 @@ func TestRandomKeys(t *testing.T) {
 	}
 }
 
-// The events of an existing namespace are counted with a single request.
+// Each existing namespace's events are counted with a single request.
 func TestNamespaces(t *testing.T) {
 	const prefix = "/registry/events/"
 	s := newStore(numbered("/registry/namespaces/team-%04d", 3000)...)
@@ -181,9 +184,11 @@ func TestNamespaces(t *testing.T) {
 		t.Errorf("%d requests for 6,000 namespaces, want at most 6,100", s.requests)
 	}
 
+	// Permission to list the namespaces is optional.
 	s.deniedPrefix = "/registry/namespaces/"
 	scanAndCheck(t, New(prefix, 5000), s)
 
+	// Permission to read the events is required, but a failed scan does not affect the next scan.
 	s.deniedPrefix = prefix
 	if _, err := c.Scan(t.Context(), s); !errors.Is(err, etcd.ErrPermissionDenied) {
 		t.Errorf("got %v, want %v", err, etcd.ErrPermissionDenied)
@@ -225,6 +230,7 @@ func TestManyGroups(t *testing.T) {
 	scanAndCheck(t, c, s)
 
 	s.requests = 0
+	// Grow one group, add another, and delete many.
 	s.put(numbered("/p/0007-1/x%d", 3000)...)
 	s.put("/p/0007/new")
 	s.delete(func(key string) bool { return strings.HasPrefix(key, "/p/8") })
@@ -238,12 +244,13 @@ func TestManyGroups(t *testing.T) {
 // If there are more groups than a scan can track, the total is still correct.
 func TestPartsAreLimited(t *testing.T) {
 	s := newStore(numbered("/p/%06d/x", 2*maxParts)...)
-	c := New("/p/", 10)
+	const maxGroups = 10 // of one key each
+	c := New("/p/", maxGroups)
 	for range 3 {
 		r, err := c.Scan(t.Context(), s)
-		if err != nil || r.Keys != int64(len(s.keys)) || r.Other != r.Keys-10 || r.TotalGroups != maxParts {
-			t.Fatalf("got %d keys, %d others and %d groups (%v), want %d, %d and %d",
-				r.Keys, r.Other, r.TotalGroups, err, len(s.keys), len(s.keys)-10, maxParts)
+		if err != nil || r.Keys != int64(len(s.keys)) || r.Other != r.Keys-maxGroups || r.TotalGroups != maxParts {
+			t.Fatalf("got %d keys, %d others, and %d groups (%v), want %d, %d, and %d",
+				r.Keys, r.Other, r.TotalGroups, err, len(s.keys), len(s.keys)-maxGroups, maxParts)
 		}
 	}
 }
@@ -343,9 +350,10 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 	}
 }
 
-// Keys of other applications are counted with a few short requests.
+// Finder counts the keys of non-Kubernetes applications with a few small requests, and still notices a
+// Kubernetes root that appears later.
 func TestOtherApplications(t *testing.T) {
-	s := newStore("compact_rev_key", "/etcdops/remediator/leader/1")
+	s := newStore("compact_rev_key", "/etcdops/remediator/leader/1") // bookkeeping keys are not counted
 	var finder Finder
 	expect := func(wantRoot string, wantKeys int64) {
 		t.Helper()

@@ -12,13 +12,13 @@ import (
 const (
 	// maxLabelBytes is the length above which an escaped name is truncated and a hash is appended.
 	maxLabelBytes = 200
-	// truncatedNameBytes is how much of such a name is kept. Escaping at most quadruples the length, so the
-	// name is always longer than this.
+	// truncatedNameBytes is how many bytes of an overlong name are kept. Escaping at most quadruples a
+	// name's length, so every overlong name has more bytes than this.
 	truncatedNameBytes = maxLabelBytes / 4
 )
 
-// Label converts a group name to a label value that is valid UTF-8, non-empty, limited in length and
-// unique to that name. Names that are valid in Kubernetes are unchanged, and others are escaped like Go
+// Label converts a group name to a label value that is valid UTF-8, non-empty, limited in length, and
+// unique to that name. Names that are valid in Kubernetes are unchanged. Other names are escaped like Go
 // strings. No name maps to the reserved values __other__ or __leaf__.
 func Label(name []byte) string {
 	switch text := escape(name); {
@@ -31,8 +31,8 @@ func Label(name []byte) string {
 	}
 }
 
-// escape returns name as a Go string literal without the quotes. It also escapes the first of two leading
-// underscores, so that the result cannot be a reserved value.
+// escape returns name as a Go string literal without the quotes. If name starts with two underscores, the
+// first is also escaped so that the result cannot be __other__ or __leaf__.
 func escape(name []byte) string {
 	quoted := strconv.Quote(string(name))
 	text := quoted[1 : len(quoted)-1]

@@ -9,7 +9,7 @@ import (
 )
 
 func TestLabel(t *testing.T) {
-	long := strings.Repeat("a", 201)
+	long := strings.Repeat("a", maxLabelBytes+1)
 	for name, want := range map[string]string{
 		"kube-system":    "kube-system",
 		"ns_1.example":   "ns_1.example",
@@ -21,7 +21,7 @@ func TestLabel(t *testing.T) {
 		`\x5f_leaf__`:    `\\x5f_leaf__`,
 		"a\nb\xff\u200b": `a\nb\xff\u200b`,
 		"\ufffd":         "\ufffd",
-		long:             long[:50] + `\sha256:a92efd82109373e58f9a2056dee01e807e216ce6075f7051207c0a9f7d666e50`,
+		long:             long[:truncatedNameBytes] + `\sha256:a92efd82109373e58f9a2056dee01e807e216ce6075f7051207c0a9f7d666e50`,
 	} {
 		if got := Label([]byte(name)); got != want {
 			t.Errorf("Label(%q) = %q, want %q", name, got, want)
@@ -38,10 +38,15 @@ func FuzzLabel(f *testing.F) {
 	f.Fuzz(func(t *testing.T, a, b []byte) {
 		first := Label(a)
 		second := Label(b)
-		if (first == second) != (string(a) == string(b)) {
+		sameLabel := first == second
+		sameName := string(a) == string(b)
+		if sameLabel != sameName {
 			t.Fatalf("labels must be equal only for equal names: %q gives %q, and %q gives %q", a, first, b, second)
 		}
-		if first == "" || !utf8.ValidString(first) || len(first) > 300 || strings.HasPrefix(first, "__") {
+
+		const maxBytes = 300 // leaves room for the hash after a truncated name
+		isReserved := strings.HasPrefix(first, "__")
+		if first == "" || !utf8.ValidString(first) || len(first) > maxBytes || isReserved {
 			t.Fatalf("Label(%q) = %q, which is not a valid group label", a, first)
 		}
 	})

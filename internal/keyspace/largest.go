@@ -19,12 +19,13 @@ const (
 	maxEstimateGroups = 10
 	// maxCompleteBytes is the largest database, in bytes, for which all values may be read.
 	maxCompleteBytes = 512 << 20
-	// minMismatch is the smallest difference in bytes between a database and its keys that is worth
-	// investigating.
+	// minMismatch is how many bytes the estimate must differ from the size in use before the difference is
+	// worth investigating.
 	minMismatch = 4 << 20
-	// usualOverhead is the most that partly empty pages usually add, as a fraction of the size of the keys.
+	// usualOverhead is the most space that partly empty pages typically add, as a fraction of the size of
+	// the live keys.
 	usualOverhead = 0.6
-	// maxOverhead is the same fraction in the worst case, in which each value is just over half a page and
+	// maxOverhead is the page overhead in the worst case, where each value is just over half a page and
 	// needs a page of its own.
 	maxOverhead = 1.2
 )
@@ -42,23 +43,23 @@ type Estimate struct {
 	Unexplained int64
 }
 
-// unexplainedBytes returns the bytes in use that live keys do not account for. It returns 0 if that is less than
-// overhead times the size of the keys, or less than minMismatch.
+// unexplainedBytes returns the bytes in use that live keys do not account for. It returns 0 if the
+// difference is less than minMismatch or could be page overhead, which is given as a fraction of e.Bytes.
 func (e *Estimate) unexplainedBytes(inUse int64, overhead float64) int64 {
-	rest := inUse - e.Bytes
-	if rest < minMismatch || float64(rest) < overhead*float64(e.Bytes) {
+	difference := inUse - e.Bytes
+	if difference < minMismatch || float64(difference) < overhead*float64(e.Bytes) {
 		return 0
 	}
-	return rest
+	return difference
 }
 
-// Object is a key with the size of its value.
+// Object holds a key and the size of its value.
 type Object struct {
 	Key   string
 	Bytes int64
 }
 
-// Usage is the estimated size of a Kubernetes resource, or of another directory.
+// Usage is the estimated size of a Kubernetes resource or another directory.
 type Usage struct {
 	Resource  string  // name as in kubectl, such as reports.example.com; empty for non-Kubernetes keys
 	Namespace string  // the namespace with more than half of the resource's bytes, if any
@@ -99,12 +100,12 @@ func Largest(ctx context.Context, api API, inUse int64) (Usage, error) {
 	return estimate.Groups[0], nil
 }
 
-// EstimateDatabase runs EstimateSizes for all keys and checks the result against inUse, the bytes that
-// the database has in use. Pass 0 if that is unknown.
+// EstimateDatabase runs EstimateSizes for all keys and checks the result against inUse, the database's size
+// in use in bytes. Pass 0 if the size is unknown.
 //
-// Sampling can miss a few large values among many small ones, or give them too much weight. If the
-// estimate does not match inUse, it is therefore repeated with more effort: Complete for databases of up
-// to 512 MiB, and Thorough for larger ones.
+// Sampling can miss a few large values among many small values or give them too much weight. An estimate
+// that does not match inUse is therefore repeated with more effort: Complete for databases of up to 512 MiB
+// and Thorough for larger databases.
 func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) (Estimate, error) {
 	estimate, err := EstimateSizes(ctx, api, "", effort)
 	if err != nil || inUse == 0 {
@@ -126,16 +127,17 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 		}
 	}
 
-	// After a more careful estimate, only report a difference that even the worst page overhead cannot explain.
+	// After a more careful estimate, report a difference only if worst-case page overhead cannot explain it.
 	overhead := usualOverhead
 	if estimate.Effort > Quick {
 		overhead = maxOverhead
 	}
 	estimate.Unexplained = estimate.unexplainedBytes(inUse, overhead)
 
-	// Cap a sampled estimate at the size in use. A complete one may legitimately exceed it, because the
+	// Cap a sampled estimate at the size in use. A complete estimate may legitimately be higher because the
 	// size in use lags behind the latest writes.
-	if estimate.Effort != Complete && estimate.Bytes > inUse+minMismatch {
+	isStillTooHigh := estimate.Bytes > inUse+minMismatch
+	if isStillTooHigh && estimate.Effort != Complete {
 		estimate.Bytes = inUse
 		for i, g := range estimate.Groups {
 			estimate.Groups[i].Bytes = int64(g.Share * float64(inUse))
@@ -144,11 +146,11 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 	return estimate, nil
 }
 
-// EstimateSizes estimates which Kubernetes resources, or other directories, take up the most space below
+// EstimateSizes estimates which Kubernetes resources or other directories take up the most space under
 // directory, which must be empty or end with a slash. It requires permission to read all of those keys.
 //
-// It counts the keys in each directory and samples their values, so it can miss a few large values among
-// very many small ones in the same directory.
+// Keys are counted, but values are sampled, so the estimate can miss a few large values among very many
+// small values in the same directory.
 func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
 	e := &estimator{limits: effort.limits(), api: api, largeSpans: map[[2]string]etcd.RangeResponse{}}
 	regions, err := e.estimate(ctx, directory)
@@ -181,8 +183,9 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 	return estimate, nil
 }
 
-// describe adds up an owner's regions. If one immediate subdirectory holds most of the bytes, it becomes
-// the Namespace of a Kubernetes resource. For any other owner, the subdirectory is returned instead.
+// describe returns the total usage of an owner's regions. If one immediate subdirectory holds more than
+// half of the bytes, the result points to that subdirectory: for a Kubernetes resource, it sets Namespace,
+// and for any other owner, it describes the subdirectory alone.
 func describe(owner Usage, regions []region) Usage {
 	subdirectories := map[string]Usage{}
 	for _, r := range regions {
@@ -213,7 +216,8 @@ func describe(owner Usage, regions []region) Usage {
 	return owner
 }
 
-// ownerOf returns the Kubernetes resource that a region belongs to, or otherwise its top-level directory.
+// ownerOf returns the Kubernetes resource that a region belongs to. For non-Kubernetes keys, it returns the
+// top-level directory.
 func ownerOf(r region) Usage {
 	relativePath := strings.TrimPrefix(r.directory, r.root)
 	first, rest, _ := strings.Cut(relativePath, "/")

@@ -12,11 +12,11 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// valueStore is a store with values.
+// valueStore is a store that also returns values.
 type valueStore struct {
 	store
-	sizes map[string]int
-	value []byte // each value is a prefix of it
+	sizes map[string]int // value size by key
+	value []byte         // every value is a prefix of this slice
 }
 
 func (s *valueStore) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
@@ -25,19 +25,20 @@ func (s *valueStore) Range(ctx context.Context, req etcd.RangeRequest) (etcd.Ran
 		return response, err
 	}
 
+	const maxResponseBytes = 5 << 20 // enough for three values of the maximum size
 	total := 0
 	for i, kv := range response.Keys {
 		response.Keys[i].Value = s.value[:s.sizes[string(kv.Key)]]
 		total += len(response.Keys[i].Value)
 	}
-	if total > 5<<20 {
+	if total > maxResponseBytes {
 		return etcd.RangeResponse{}, errors.New("the response is too large")
 	}
 	return response, err
 }
 
 func TestLargest(t *testing.T) {
-	const large = 3 << 19
+	const large = 1536 << 10 // 1.5 MiB, etcd's default limit for a request
 	type keys struct {
 		format string
 		count  int
@@ -113,7 +114,9 @@ func TestLargest(t *testing.T) {
 			}
 
 			text := regexp.MustCompile(`^about \d\d% ` + regexp.QuoteMeta(test.text) + `$`)
-			if !text.MatchString(got.String()) || got.Prefix != test.prefix || math.Abs(got.Share-share) > 0.03 {
+			const shareTolerance = 0.03
+			isShareClose := math.Abs(got.Share-share) <= shareTolerance
+			if !text.MatchString(got.String()) || got.Prefix != test.prefix || !isShareClose {
 				t.Errorf("got %q with prefix %q, want a share of %.2f for %q with prefix %q",
 					got, got.Prefix, share, test.text, test.prefix)
 			}

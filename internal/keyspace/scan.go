@@ -21,18 +21,18 @@ type part struct {
 	from  string
 	to    string // exclusive; empty if there is no upper bound
 	group string
-	leaf  bool // whether the keys are directly below the prefix instead of in a group
+	leaf  bool // whether the keys are directly under the prefix instead of in a group
 	keys  int64
 }
 
-// scan holds the state of one pass over the keys below a prefix.
+// scan holds the state of one pass over the keys under a prefix.
 type scan struct {
 	api           API
 	prefix        string
 	parts         []part
 	partsLeft     int   // how many more parts the scan may add
-	pageSize      int64 // keys to list per request; 1 except among keys directly below the prefix
-	ungroupedKeys int64 // keys that are in no part, because partsLeft had reached zero
+	pageSize      int64 // keys to list per request; 1 except among keys directly under the prefix
+	ungroupedKeys int64 // keys that are in no part because partsLeft reached zero
 
 	splitPoints []string // sorted keys at which an unknown span is divided before it is searched
 	totalOnly   bool     // count the keys without identifying groups
@@ -42,21 +42,21 @@ type scan struct {
 }
 
 // splitPointsOf returns keys at which to divide directories whose contents are still unknown. The letters
-// separate the large Kubernetes resources: configmaps, events, pods, replicasets and secrets.
+// separate the large Kubernetes resources: configmaps, events, pods, replicasets, and secrets.
 func splitPointsOf(directories ...string) []string {
-	var cuts []string
+	var points []string
 	for _, directory := range directories {
 		for _, letter := range "defmpqs" {
-			cuts = append(cuts, directory+string(letter))
+			points = append(points, directory+string(letter))
 		}
 	}
-	slices.Sort(cuts)
-	return cuts
+	slices.Sort(points)
+	return points
 }
 
-// runInitial performs the initial scan. Most Kubernetes keys are events, so it lists the namespaces and counts
-// the events in each. Searching for the groups would take several requests per namespace, and a single
-// request for all events could time out.
+// runInitial performs the initial scan. Because most Kubernetes keys are events, runInitial lists the
+// namespaces and counts the events in each. Discovering the namespaces from the event keys would take
+// several requests per namespace, and a single request for all events could time out.
 func (s *scan) runInitial(ctx context.Context) error {
 	root, _ := kubernetes.RootOfEvents(s.prefix)
 	known, err := s.eventParts(ctx, root)
@@ -77,18 +77,18 @@ func (s *scan) runInitial(ctx context.Context) error {
 	return s.run(ctx, known[0].from, known)
 }
 
-// eventParts lists the namespaces below root, and returns sorted parts that cover their events.
+// eventParts lists the namespaces under root and returns sorted parts that cover their events.
 func (s *scan) eventParts(ctx context.Context, root string) ([]part, error) {
 	namespacesPrefix := kubernetes.NamespacesPrefix(root)
 	_, keys, err := s.query(ctx, namespacesPrefix, prefixEnd(namespacesPrefix), maxParts)
-	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may only be allowed to read events
+	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may be allowed to read only events
 		return nil, err
 	}
 
 	var parts []part
 	for _, key := range keys {
 		namespace := key[len(namespacesPrefix):]
-		parts = append(parts, s.partBelow(kubernetes.EventsPrefix(root)+namespace+"/"))
+		parts = append(parts, s.partUnder(kubernetes.EventsPrefix(root)+namespace+"/"))
 	}
 
 	// Events sort differently from namespaces: "kube-system/" comes before "kube/".
@@ -99,14 +99,16 @@ func (s *scan) eventParts(ctx context.Context, root string) ([]part, error) {
 
 	// When the root is scanned, all events are in one group, so each request can count several namespaces.
 	const maxRequests = 100
+	namespacesPerRequest := len(parts)/maxRequests + 1
 	var merged []part
-	for chunk := range slices.Chunk(parts, len(parts)/maxRequests+1) {
+	for chunk := range slices.Chunk(parts, namespacesPerRequest) {
 		merged = append(merged, part{from: chunk[0].from, to: chunk[len(chunk)-1].to, group: chunk[0].group})
 	}
 	return merged, nil
 }
 
-// run recounts the known parts, and searches the gaps around them for new groups. Keys before from are skipped.
+// run recounts the known parts and searches the gaps around them for new groups. Keys before from are
+// skipped.
 func (s *scan) run(ctx context.Context, from string, known []part) error {
 	for _, p := range known {
 		if err := s.recount(ctx, from, p); err != nil {
@@ -120,7 +122,7 @@ func (s *scan) run(ctx context.Context, from string, known []part) error {
 	return s.explore(ctx, from, prefixEnd(s.prefix))
 }
 
-// recount counts a known part, and any new keys in the gap before it, which starts at gapStart.
+// recount counts the keys in a known part, as well as any new keys between gapStart and the part.
 func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 	n, keys, err := s.query(ctx, gapStart, p.to, 1)
 	if err != nil || n == 0 {
@@ -136,8 +138,8 @@ func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 		}
 	}
 
-	// A new group may have appeared among the keys directly below the prefix. List them again if their
-	// number has changed, or if they fit in one page.
+	// A new group may have appeared among the keys directly under the prefix. List those keys again if
+	// their number has changed or if they fit in one page.
 	needsListing := n != p.keys || n <= maxPageKeys
 	if p.leaf && needsListing {
 		return s.findGroups(ctx, p.from, p.to, n, keys)
@@ -145,7 +147,7 @@ func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 
 	isNew := p.keys == 0
 	p.keys = n
-	if isNew { // leave splitting to the next scan, so that the first result is not delayed
+	if isNew { // leave splitting to the next scan so that the first result is not delayed
 		s.add(p)
 		return nil
 	}
@@ -178,12 +180,12 @@ func (s *scan) split(ctx context.Context, p part, first string) error {
 
 // explore finds the groups in a span whose contents are unknown.
 func (s *scan) explore(ctx context.Context, from, to string) error {
-	for _, cut := range s.splitPoints {
-		if from < cut && before(cut, to) {
-			if err := s.explore(ctx, from, cut); err != nil {
+	for _, point := range s.splitPoints {
+		if from < point && before(point, to) {
+			if err := s.explore(ctx, from, point); err != nil {
 				return err
 			}
-			from = cut
+			from = point
 		}
 	}
 
@@ -194,7 +196,7 @@ func (s *scan) explore(ctx context.Context, from, to string) error {
 	return s.findGroups(ctx, from, to, n, keys)
 }
 
-// findGroups finds the groups in a span that contains n keys. keys holds the first few of them.
+// findGroups finds the groups in a span that contains n keys. The keys slice holds the span's first few keys.
 func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []string) error {
 	for n > 0 {
 		s.partsLeft--
@@ -213,7 +215,7 @@ func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []
 		}
 
 		var err error
-		if p.leaf { // more keys directly below the prefix are likely to follow
+		if p.leaf { // more keys directly under the prefix are likely to follow
 			s.pageSize = maxPageKeys
 		} else {
 			s.pageSize = 1
@@ -235,11 +237,11 @@ func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []
 	return nil
 }
 
-// visitor handles a span that contains n keys. keys holds the first few of them.
+// visitor handles a span that contains n keys. The keys slice holds the span's first few keys.
 type visitor func(ctx context.Context, from, to string, n int64, keys []string) error
 
-// visit divides a span of n keys into short subspans, and calls handle for each of them. Once no more than
-// maxFinalKeys keys remain, a final subspan covers the rest.
+// visit divides a span of n keys into short subspans and calls handle for each subspan. Once at most
+// maxFinalKeys keys remain, a single subspan covers them all.
 func (s *scan) visit(ctx context.Context, from, to string, n, maxFinalKeys int64, handle visitor) error {
 	step := 1
 	for before(from, to) {
@@ -257,7 +259,7 @@ func (s *scan) visit(ctx context.Context, from, to string, n, maxFinalKeys int64
 		}
 
 		from = end
-		if found > 0 {
+		if found > 0 { // the step only grows while the subspans are empty
 			n -= found
 			step = 1
 		}
@@ -265,12 +267,14 @@ func (s *scan) visit(ctx context.Context, from, to string, n, maxFinalKeys int64
 	return nil
 }
 
-// subspanEnd returns the end of a short subspan at the start of [from, to), and the step for the next call.
+// subspanEnd returns the end of a short subspan at the start of [from, to), along with the step for the
+// next call.
 //
-// The subspan normally covers the keys that differ from its start only in the last byte or later, so the
-// shared prefix gets shorter as the search proceeds. If that would cover the whole span, the end is instead
-// the start key with step added to its last byte, and the step doubles. Bisection would be slower: it needs
-// eight requests for each byte that the keys have in common, and each of those requests walks all keys.
+// The subspan normally covers the keys that share all but the last byte of from. For example, a subspan
+// that starts at "abc" ends at "ac", and the next ends at "b". If that would cover the whole span, the end
+// is instead computed by adding step to the last byte of from, and the step doubles. Bisection would be
+// slower: it needs eight requests for each byte that the keys have in common, and each request walks all
+// the keys.
 func (s *scan) subspanEnd(from, to string, step int) (end string, nextStep int) {
 	stem := from[:min(len(from)-1, len(s.prefix)+maxSplitLength)]
 	end = prefixEnd(stem)
@@ -287,8 +291,8 @@ func (s *scan) subspanEnd(from, to string, step int) (end string, nextStep int) 
 	return end, step
 }
 
-// partOf returns the part that starts with keys[0]. That is either a group, which has yet to be counted,
-// or the leading run of keys that are directly below the prefix.
+// partOf returns the part that starts with keys[0]. The part is either a group, which has yet to be
+// counted, or the leading run of keys that are directly under the prefix.
 func (s *scan) partOf(keys []string) part {
 	if s.totalOnly {
 		// The part covers the rest of the span. Using the first byte as its group keeps add from merging
@@ -297,23 +301,25 @@ func (s *scan) partOf(keys []string) part {
 	}
 
 	if name, _, nested := strings.Cut(keys[0][len(s.prefix):], "/"); nested {
-		return s.partBelow(s.prefix + name + "/")
+		return s.partUnder(s.prefix + name + "/")
 	}
 
-	n := 1
-	for n < len(keys) && !strings.Contains(keys[n][len(s.prefix):], "/") {
-		n++
+	leafKeys := 1
+	for leafKeys < len(keys) && !strings.Contains(keys[leafKeys][len(s.prefix):], "/") {
+		leafKeys++
 	}
-	return part{from: keys[0], to: keys[n-1] + "\x00", leaf: true, keys: int64(n)}
+	afterLast := keys[leafKeys-1] + "\x00"
+	return part{from: keys[0], to: afterLast, leaf: true, keys: int64(leafKeys)}
 }
 
-// partBelow returns the part that contains all keys below a directory.
-func (s *scan) partBelow(directory string) part {
+// partUnder returns the part that contains all keys under a directory.
+func (s *scan) partUnder(directory string) part {
 	group, _, _ := strings.Cut(directory[len(s.prefix):], "/")
 	return part{from: directory, to: prefixEnd(directory), group: group}
 }
 
-// add appends a part, or merges it into the previous one if both are small and in the same group.
+// add appends p to s.parts. If p and the previous part are in the same group and together have at most
+// maxWindowKeys keys, they are merged.
 func (s *scan) add(p part) {
 	if p.keys == 0 {
 		return
@@ -332,8 +338,8 @@ func (s *scan) add(p part) {
 	s.parts = append(s.parts, p)
 }
 
-// query returns the number of keys in a span, and up to limit of those keys. etcd blocks writers while
-// it walks the keys, so after a large span, query pauses for as long as the request took.
+// query returns the number of keys in a span and up to limit of those keys. Because etcd blocks writers
+// while it walks the keys, query follows a request for a large span with a pause of the same duration.
 func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
 	req := etcd.RangeRequest{
 		Span:      etcd.Span{From: []byte(from), To: []byte(to)},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package kubernetes describes how a Kubernetes API server stores its objects in etcd: the key layout, the
-// value encodings, and the metadata that identifies a writer. It treats all input as untrusted, because
+// value encodings, and the metadata that identifies a writer. It treats all input as untrusted because
 // anyone with write access to etcd can store arbitrary keys and values.
 package kubernetes
 
@@ -47,8 +47,9 @@ type Object struct {
 }
 
 // DecodeEvent decodes a stored value, which is either protobuf in a Kubernetes envelope or, in older
-// clusters, JSON. Events created through events.k8s.io are also stored as core/v1. For anything other than
-// an Event with a name and a namespace, the error is ErrEncrypted or wraps ErrNotEvent.
+// clusters, JSON. Events created through events.k8s.io are also stored as core/v1. DecodeEvent returns
+// ErrEncrypted for an encrypted value. For any other value that is not an Event with a name and a
+// namespace, the error wraps ErrNotEvent.
 func DecodeEvent(value []byte) (event Event, err error) {
 	defer func() { // the generated decoders may panic
 		if r := recover(); r != nil {
@@ -72,7 +73,7 @@ func DecodeEvent(value []byte) (event Event, err error) {
 		return Event{}, fmt.Errorf("%w: the name or the namespace is missing", ErrNotEvent)
 	}
 
-	// client-go's older recorder sets source, and the newer one sets reportingComponent.
+	// client-go's older recorder sets source, and the newer recorder sets reportingComponent.
 	return Event{
 		Namespace: stored.Namespace,
 		Name:      stored.Name,
@@ -121,7 +122,8 @@ func unmarshalEvent(value []byte) (*corev1.Event, error) {
 
 // lastChange returns the latest plausible timestamp in an event, or the zero time if there is none.
 func lastChange(event *corev1.Event) time.Time {
-	// client-go's older recorder sets the first and last timestamps. The newer one sets eventTime and series.
+	// client-go's older recorder sets the first and last timestamps. The newer recorder sets eventTime and
+	// series.
 	times := []metav1.Time{
 		event.CreationTimestamp, event.FirstTimestamp, event.LastTimestamp, metav1.Time(event.EventTime),
 	}
@@ -131,7 +133,7 @@ func lastChange(event *corev1.Event) time.Time {
 
 	var latest time.Time
 	for _, t := range times {
-		// Years before 1970 or after 9999 cannot be real, and would break formatting and arithmetic.
+		// Years before 1970 or after 9999 cannot be real and would break formatting and arithmetic.
 		isPlausible := t.Unix() > 0 && t.Year() <= 9999
 		if isPlausible && t.After(latest) {
 			latest = t.UTC()

@@ -21,7 +21,7 @@ var (
 	last  = first.Add(time.Hour)
 )
 
-// sampleEvent returns an event as the older recorder creates it.
+// sampleEvent returns an event as client-go's older recorder creates it.
 func sampleEvent() kubernetes.Event {
 	return kubernetes.Event{
 		Namespace:      "shop",
@@ -58,13 +58,13 @@ func encode(t testing.TB, apiVersion, kind string, object interface{ Marshal() (
 }
 
 func TestDecodeEvent(t *testing.T) {
-	// This value is encoded manually, so that the test does not rely on an encoder with the decoder's bugs.
+	// This value is encoded by hand in case the generated encoder and decoder share a bug.
 	manual := "k8s\x00" + "\x0a\x0b" + "\x0a\x02v1" + "\x12\x05Event" + // TypeMeta
 		"\x12\x1c" + // raw, 28 bytes
 		"\x0a\x0a" + "\x0a\x03e-1" + "\x1a\x03dev" + // metadata: name, namespace
 		"\x12\x06" + "\x0a\x04Node" + // involvedObject: kind
 		"\x1a\x06Rotten" + // reason
-		"\x1a\x00\x22\x00"
+		"\x1a\x00\x22\x00" // empty contentEncoding and contentType
 
 	json := `{
 		"kind": "Event", "apiVersion": "v1",
@@ -123,6 +123,7 @@ func TestDecodeEvent(t *testing.T) {
 	}
 }
 
+// Anything but a valid Event results in a short error message and an empty Event.
 func TestDecodeEventRefuses(t *testing.T) {
 	good := encodeEvent(t, sampleEvent())
 	event := &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "n"}}
@@ -189,6 +190,8 @@ func TestDecodeEventRefuses(t *testing.T) {
 	}
 }
 
+// DecodeEvent either returns an Event with a name and a namespace or fails with a short error of a known
+// kind.
 func FuzzDecodeEvent(f *testing.F) {
 	good := encodeEvent(f, sampleEvent())
 	f.Add(good)

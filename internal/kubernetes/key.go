@@ -12,11 +12,11 @@ type Key struct {
 }
 
 // ParseKey parses /registry/RESOURCE/NAMESPACE/NAME, or /registry/RESOURCE/NAME for cluster-scoped
-// objects. It also accepts OpenShift's roots, /kubernetes.io/ and /openshift.io/. RESOURCE has two segments
-// if the first is an API group, and for a few core resources.
+// objects. It also accepts OpenShift's roots, /kubernetes.io/ and /openshift.io/. RESOURCE consists of two
+// segments if it starts with an API group or is one of a few core resources, such as services/specs.
 //
-// ParseKey never fails. For any other key, it treats the first two segments as the resource and the rest
-// as the name.
+// ParseKey never fails. For any other key, it treats the first two segments as the resource and the
+// remaining segments as the name.
 func ParseKey(key string) Key {
 	root, rest := cutAtSlash(key, 2)
 	hasResource := rest != "" && rest[0] != '/'

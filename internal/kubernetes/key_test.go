@@ -16,6 +16,7 @@ func TestParseKey(t *testing.T) {
 		namespace string
 		name      string
 	}{
+		// Built-in resources.
 		{key: "/registry/pods/default/web-0", resource: "pods", namespace: "default", name: "web-0"},
 		{key: "/registry/events/shop/web-0.17c", resource: "events", namespace: "shop", name: "web-0.17c"},
 		{key: "/registry/minions/worker-1", resource: "minions", name: "worker-1"},
@@ -40,6 +41,8 @@ func TestParseKey(t *testing.T) {
 			namespace: "kube-node-lease",
 			name:      "worker-1",
 		},
+
+		// Resources that are stored under their API group.
 		{
 			key:       "/registry/cert-manager.io/certificates/shop/tls",
 			resource:  "cert-manager.io/certificates",
@@ -52,6 +55,8 @@ func TestParseKey(t *testing.T) {
 			resource: "apiextensions.k8s.io/customresourcedefinitions",
 			name:     "a.b",
 		},
+
+		// Keys with missing, empty, or extra segments.
 		{key: "/registry/cert-manager.io", resource: "cert-manager.io"},
 		{key: "/registry/cert-manager.io/", resource: "cert-manager.io/"},
 		{key: "/registry/health", resource: "health"},
@@ -61,6 +66,8 @@ func TestParseKey(t *testing.T) {
 		{key: "/registry/", resource: "/registry/"},
 		{key: "/registry", resource: "/registry"},
 		{key: "/registry//pods/x", resource: "/registry/", name: "pods/x"},
+
+		// Keys outside /registry/.
 		{key: "kubernetes.io/events/shop/x", resource: "kubernetes.io/events", name: "shop/x"},
 		{key: "/kubernetes.io/events/shop/x", resource: "events", namespace: "shop", name: "x"},
 		{key: "/calico/ipam/v2/host/a", resource: "/calico/ipam", name: "v2/host/a"},
@@ -78,6 +85,7 @@ func TestParseKey(t *testing.T) {
 	}
 }
 
+// For any key, the resource, namespace, and name are substrings of the key, in that order.
 func FuzzParseKey(f *testing.F) {
 	f.Add([]byte("/registry/services/specs/default/kubernetes"))
 	f.Add([]byte("/registry//"))

@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// A root is the prefix below which an API server stores its objects (its --etcd-prefix flag). It
+// A root is the prefix under which an API server stores its objects (its --etcd-prefix flag). A root always
 // ends with a slash.
 const (
-	// DefaultRoot is the root of kube-apiserver unless it is configured otherwise.
+	// DefaultRoot is kube-apiserver's default root.
 	DefaultRoot = "/registry/"
-	// OpenShiftRoot is the root of kube-apiserver on OpenShift.
+	// OpenShiftRoot is kube-apiserver's root on OpenShift.
 	OpenShiftRoot = "/kubernetes.io/"
 	// openShiftAPIRoot is the root of OpenShift's additional API servers.
 	openShiftAPIRoot = "/openshift.io/"
@@ -31,8 +31,8 @@ const (
 	customResourceDefinitions = "apiextensions.k8s.io/customresourcedefinitions"
 )
 
-// CompactRevisionKey is the key with which API servers coordinate compactions. It is outside their
-// root, and it exists even in an etcd cluster that stores none of their objects.
+// CompactRevisionKey is the key that API servers use to coordinate compactions. The key is outside their
+// root and exists even in an etcd cluster that stores none of their objects.
 const CompactRevisionKey = "compact_rev_key"
 
 var (
@@ -40,7 +40,7 @@ var (
 	defaultEventsPrefix = regexp.MustCompile(`^/(registry|kubernetes\.io)/events/([^/]+/)?$`)
 )
 
-// DefaultRoots returns the roots of kube-apiserver on Kubernetes and on OpenShift.
+// DefaultRoots returns kube-apiserver's default roots on Kubernetes and on OpenShift.
 func DefaultRoots() []string {
 	return []string{DefaultRoot, OpenShiftRoot}
 }
@@ -55,44 +55,44 @@ func ResourcePrefix(root, resource string) string {
 	return root + resource + "/"
 }
 
-// NamespacesPrefix returns the prefix of the Namespace objects below root.
+// NamespacesPrefix returns the prefix of the Namespace objects under root.
 func NamespacesPrefix(root string) string {
 	return ResourcePrefix(root, Namespaces)
 }
 
-// EventsPrefix returns the prefix of the Events below root. The next path segment is the namespace.
+// EventsPrefix returns the prefix of the Events under root. The next path segment is the namespace.
 func EventsPrefix(root string) string {
 	return ResourcePrefix(root, Events)
 }
 
-// RootOfEvents is the inverse of EventsPrefix. If prefix does not end with events/, it returns prefix
-// unchanged and false.
+// RootOfEvents is the inverse of EventsPrefix. If prefix does not end with events/, root is the unchanged
+// prefix and ok is false.
 func RootOfEvents(prefix string) (root string, ok bool) {
 	return strings.CutSuffix(prefix, Events+"/")
 }
 
-// IsEventsPrefix reports whether prefix ends with /events/ or /events/NAMESPACE/, below any root.
+// IsEventsPrefix reports whether prefix ends with /events/ or /events/NAMESPACE/, regardless of the root.
 func IsEventsPrefix(prefix string) bool {
 	return eventsPrefix.MatchString(prefix)
 }
 
-// HoldsOnlyEvents reports whether prefix is an events prefix below one of the DefaultRoots. In any
+// HoldsOnlyEvents reports whether prefix is an events prefix under one of the DefaultRoots. In any
 // other prefix, "events" could be the name of a namespace, as in /registry/secrets/events/.
 func HoldsOnlyEvents(prefix string) bool {
 	return defaultEventsPrefix.MatchString(prefix)
 }
 
-// MayBeEventKey reports whether an Event could be stored under key, below any root.
+// MayBeEventKey reports whether an Event could be stored at key, regardless of the root.
 func MayBeEventKey(key string) bool {
 	return strings.Contains(key, "/events/")
 }
 
-// IsKeyOf reports whether an API server would store event under key, below any root.
+// IsKeyOf reports whether an API server would store event at key, regardless of the root.
 func IsKeyOf(key string, event Event) bool {
 	return strings.HasSuffix(key, "/events/"+event.Namespace+"/"+event.Name)
 }
 
-// IsSecretsPrefix reports whether prefix ends with /secrets/, below any root.
+// IsSecretsPrefix reports whether prefix ends with /secrets/, regardless of the root.
 func IsSecretsPrefix(prefix string) bool {
 	return strings.HasSuffix(prefix, "/"+Secrets+"/")
 }
@@ -120,9 +120,9 @@ func StoredName(group, resource string, custom bool) string {
 	}
 }
 
-// ResourceAt identifies the resource whose keys start with the path segments first and second below a
-// root. name is what kubectl uses, such as reports.example.com, and stored is what appears in keys. If first
-// is an API group and second is empty, name is empty.
+// ResourceAt identifies a resource from the first two path segments after the root. It returns the name
+// that kubectl uses, such as reports.example.com, and the stored name that appears in keys. If first is an
+// API group and second is empty, name is empty.
 func ResourceAt(first, second string) (name, stored string) {
 	both := first + "/" + second
 
@@ -144,7 +144,7 @@ func ResourceAt(first, second string) (name, stored string) {
 	}
 }
 
-// isAPIGroup reports whether the first path segment below a root is an API group rather than a resource.
+// isAPIGroup reports whether the first path segment under a root is an API group rather than a resource.
 func isAPIGroup(segment string) bool {
 	return strings.Contains(segment, ".")
 }
@@ -161,6 +161,7 @@ func (k Key) DefinedResource() (name string, ok bool) {
 		return "", false
 	}
 
+	// A CustomResourceDefinition is named PLURAL.GROUP.
 	plural, group, _ := strings.Cut(k.Name, ".")
 	return StoredName(group, plural, true), true
 }

@@ -12,10 +12,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 )
 
-// An object has one managedFields entry for each combination of manager, operation and subresource. When a
+// An object has one managedFields entry for each combination of manager, operation, and subresource. When a
 // request adds a field or changes its value, the API server assigns the field to that request's entry,
-// removes it from all other entries, and sets the entry's time, in whole seconds. Entries for the scale
-// subresource have no time. A removed field disappears from its entry, regardless of who removed it.
+// removes the field from all other entries, and updates the owning entry's time, which has a resolution of
+// one second. Entries for the scale subresource have no time. A removed field disappears from its entry,
+// regardless of who removed it.
 
 // updatedEntries returns the entries that are new, have a later time, or have more fields.
 func updatedEntries(before, after *object) []metav1.ManagedFieldsEntry {
@@ -58,7 +59,7 @@ func ownerOfChanges(before, after *object) Write {
 		return Write{Unknown: Undecided}
 	}
 
-	// If the owner made the write, its entry has the latest time. Otherwise an admission webhook may have
+	// If the owner made the write, its entry has the latest time. Otherwise, an admission webhook may have
 	// changed the value during another manager's request, which managedFields does not record.
 	for _, entry := range after.ManagedFields {
 		if owners[0].Time.Before(entry.Time) {
@@ -68,7 +69,8 @@ func ownerOfChanges(before, after *object) Write {
 	return onlyManager(owners)
 }
 
-// onlyManager attributes a write to the manager that all entries have in common, if there is one.
+// onlyManager attributes a write to the manager that all entries have in common. If the entries have
+// different managers, the writer is Undecided.
 func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 	w := Write{Writer: entries[0].Manager, Subresource: entries[0].Subresource}
 	for _, entry := range entries {
@@ -90,7 +92,8 @@ func lostFields(before, after *object) bool {
 	})
 }
 
-// matchingEntry returns the object's entry that corresponds to other, an entry from a different version.
+// matchingEntry returns the object's entry that corresponds to other, an entry from a different version of
+// the object.
 func (o *object) matchingEntry(other metav1.ManagedFieldsEntry) (metav1.ManagedFieldsEntry, bool) {
 	for _, entry := range o.ManagedFields {
 		sameRequest := entry.Operation == other.Operation && entry.Subresource == other.Subresource
@@ -145,13 +148,14 @@ func (s fieldSet) contains(other fieldSet) bool {
 	return true
 }
 
-// changed reports whether a field in the set has a new value. allFields holds the fields of all managers.
-// It is needed because owning a map or list does not imply owning elements that have their own managers.
+// changed reports whether a field in the set has a new value. allFields, which holds the fields of all
+// managers, is needed because owning a map or list does not imply owning elements that have their own
+// managers.
 func (s fieldSet) changed(allFields fieldSet, before, after any) bool {
 	if after == nil { // a removed field cannot be attributed to its owner
 		return false
 	}
-	if len(allFields) == 0 { // no manager owns anything below this field, so compare the whole value
+	if len(allFields) == 0 { // no manager owns anything inside this field, so compare the whole value
 		return len(s) == 0 && !reflect.DeepEqual(before, after)
 	}
 
@@ -163,7 +167,7 @@ func (s fieldSet) changed(allFields fieldSet, before, after any) bool {
 	return false
 }
 
-// follow returns the part of a value that a step selects, or nil. A "v:" step selects nothing, because such
+// follow returns the part of a value that a step selects, or nil. A "v:" step selects nothing because such
 // an element cannot change without changing the field set as well.
 func follow(value any, step string) any {
 	kind, selector, _ := strings.Cut(step, ":")

@@ -33,7 +33,7 @@ type object struct {
 // message is an API type with a generated protobuf decoder.
 type message interface{ Unmarshal(data []byte) error }
 
-// decodeObject decodes the kind and the metadata of a stored value.
+// decodeObject decodes the kind and metadata of a stored value.
 func decodeObject(value []byte) (*object, error) {
 	o := &object{encoded: value}
 
@@ -65,7 +65,7 @@ func (o *object) decode(into message) error {
 	return json.Unmarshal(o.encoded, into)
 }
 
-// fullKind returns the API version and the kind, such as "apps/v1 Deployment".
+// fullKind returns the API version and kind, such as "apps/v1 Deployment".
 func (o *object) fullKind() string { return o.APIVersion + " " + o.Kind }
 
 // content returns the object's fields by their JSON names, without managedFields. It returns nil if the
@@ -89,8 +89,8 @@ func (o *object) content() map[string]any {
 }
 
 // newMessage returns an empty object of the given kind. The Go type is needed because protobuf does not
-// store field names. Each type adds to the binary size, so for kinds that are rarely updated, only the
-// metadata is decoded.
+// store field names. Each type adds to the binary size, so rarely updated kinds get a type that decodes
+// only their metadata.
 func newMessage(fullKind string) message {
 	switch fullKind {
 	case "v1 ConfigMap":
@@ -148,8 +148,8 @@ func newMessage(fullKind string) message {
 	}
 }
 
-// withoutTimestamps returns the object without timestamps and managed fields, in a form that is only useful for
-// comparison. Timestamps are recognized by their format.
+// withoutTimestamps returns the object without timestamps and managed fields, in a form that is useful only
+// for comparison. Timestamps are recognized by their format.
 func (o *object) withoutTimestamps() []byte {
 	if !o.protobuf {
 		text, _ := json.Marshal(clearTimestamps(o.content()))
@@ -171,12 +171,13 @@ func (o *object) withoutTimestamps() []byte {
 func appendFields(out, message []byte) []byte {
 	start := len(out)
 	for rest := message; len(rest) > 0; {
-		number, kind, tagSize := protowire.ConsumeTag(rest)
-		size := -1
+		// protowire returns a negative size for malformed data.
+		number, wireType, tagSize := protowire.ConsumeTag(rest)
+		valueSize := -1
 		if tagSize > 0 {
-			size = protowire.ConsumeFieldValue(number, kind, rest[tagSize:])
+			valueSize = protowire.ConsumeFieldValue(number, wireType, rest[tagSize:])
 		}
-		if size < 0 { // not a message, so discard the fields that were already appended
+		if valueSize < 0 { // not a message, so discard the fields that were already appended
 			return append(out[:start], message...)
 		}
 
@@ -184,39 +185,49 @@ func appendFields(out, message []byte) []byte {
 		rest = rest[tagSize:]
 
 		value, n := protowire.ConsumeBytes(rest)
+		mayBeMessage := wireType == protowire.BytesType && n > 0
 		switch {
-		case kind != protowire.BytesType || n <= 0:
-			out = append(out, rest[:size]...)
+		case !mayBeMessage:
+			out = append(out, rest[:valueSize]...)
 		case !isTime(value):
 			out = appendFields(out, value)
 		}
-		rest = rest[size:]
+		rest = rest[valueSize:]
 	}
 	return out
 }
 
-// isTime reports whether a message looks like a Kubernetes timestamp, which has a field with the Unix time
-// in seconds (between the years 2001 and 2286) and a field with nanoseconds.
+// isTime reports whether a message looks like a Kubernetes timestamp, which consists of a plausible Unix
+// time in seconds, followed by nanoseconds.
 func isTime(message []byte) bool {
-	number, kind, tagSize := protowire.ConsumeTag(message)
-	if number != 1 || kind != protowire.VarintType {
+	const (
+		secondsField = 1
+		nanosField   = 2
+		minSeconds   = 1e9  // September 2001
+		maxSeconds   = 1e10 // November 2286
+	)
+
+	number, wireType, tagSize := protowire.ConsumeTag(message)
+	if number != secondsField || wireType != protowire.VarintType {
 		return false
 	}
 
 	seconds, size := protowire.ConsumeVarint(message[tagSize:])
-	if size < 0 || seconds < 1e9 || seconds > 1e10 {
+	if size < 0 || seconds < minSeconds || seconds > maxSeconds {
 		return false
 	}
 
 	rest := message[tagSize+size:]
-	number, kind, tagSize = protowire.ConsumeTag(rest)
-	if number != 2 || kind != protowire.VarintType {
+	number, wireType, tagSize = protowire.ConsumeTag(rest)
+	if number != nanosField || wireType != protowire.VarintType {
 		return false
 	}
-	return protowire.ConsumeFieldValue(number, kind, rest[tagSize:]) == len(rest)-tagSize
+
+	// The nanoseconds must be the last field.
+	return protowire.ConsumeFieldValue(number, wireType, rest[tagSize:]) == len(rest)-tagSize
 }
 
-// clearTimestamps replaces the RFC 3339 timestamps in a decoded JSON value with nil, and returns the result.
+// clearTimestamps replaces the RFC 3339 timestamps in a decoded JSON value with nil and returns the result.
 // Maps and slices are modified in place.
 func clearTimestamps(value any) any {
 	switch v := value.(type) {

@@ -2,8 +2,8 @@
 
 package kubernetes
 
-// IsWellKnown reports whether a name is a default prefix, or the name under which kube-apiserver
-// stores a common built-in resource. Such names are the same in every cluster, so they are safe to publish.
+// IsWellKnown reports whether a name is a default prefix or the name under which kube-apiserver stores a
+// common built-in resource. Such names are the same in every cluster, so they are safe to publish.
 func IsWellKnown(name string) bool {
 	switch name {
 	case "/registry/", "/registry/events/", "/kubernetes.io/", "/kubernetes.io/events/",

@@ -10,11 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// UnknownReason is the reason why the writer of a change is unknown.
+// UnknownReason explains why a change cannot be attributed to a writer.
 type UnknownReason string
 
-// Reasons why a writer can be unknown. The API server does not record a field manager for deletes, removed
-// fields or bindings.
+// Possible values of UnknownReason. The API server does not record a field manager for deletes, removed
+// fields, or bindings.
 const (
 	Deleted         UnknownReason = "deleted" // also the start of a graceful deletion
 	RemovedFields   UnknownReason = "removed fields"
@@ -35,7 +35,7 @@ const (
 // Change is a modification of a key, as reported by a watch.
 type Change struct {
 	Value    []byte
-	Previous []byte // nil for a new key, or if the previous revision has been compacted
+	Previous []byte // nil if the key is new or the previous revision has been compacted
 	Created  bool
 	Deleted  bool
 }
@@ -50,7 +50,7 @@ type Write struct {
 	Unchanged   bool          // whether nothing changed except timestamps and managed fields
 }
 
-// Attribute determines who made a change by comparing the value with the previous one.
+// Attribute determines who made a change by comparing the value with the previous value.
 func Attribute(change Change) (w Write) {
 	defer func() { // the generated decoders may panic
 		if recover() != nil {
@@ -81,7 +81,7 @@ func Attribute(change Change) (w Write) {
 	}
 
 	w = writerOf(before, after)
-	// Renewing a Lease changes only its timestamp, but that is not a redundant write.
+	// Renewing a Lease changes only a timestamp, but a renewal is not a redundant write.
 	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.withoutTimestamps(), after.withoutTimestamps())
 	return w
 }
@@ -92,8 +92,8 @@ func writerOf(before, after *object) Write {
 		return Write{Unknown: Deleted}
 	}
 
-	// A Lease's holder and an Event's reporter are more specific than the field manager, because they identify
-	// a node or a single controller.
+	// A Lease's holder and an Event's reporter are more specific than the field manager because they
+	// identify a node or a single controller.
 	if name := cmp.Or(renewingHolder(before, after), eventReporter(before, after)); name != "" {
 		return Write{Writer: name}
 	}
@@ -112,7 +112,7 @@ func writerOf(before, after *object) Write {
 	}
 }
 
-// renewingHolder returns the holder of a Lease if the change acquired or renewed it.
+// renewingHolder returns a Lease's holder if the change acquired or renewed the Lease, and "" otherwise.
 func renewingHolder(before, after *object) string {
 	var old, lease coordinationv1.Lease
 	if after.fullKind() != leaseKind || before.decode(&old) != nil || after.decode(&lease) != nil {
@@ -125,7 +125,8 @@ func renewingHolder(before, after *object) string {
 	return *lease.Spec.HolderIdentity
 }
 
-// eventReporter returns the reporter of an Event if the change created or repeated it.
+// eventReporter returns an Event's reporter if the change created the Event or changed its count, and ""
+// otherwise.
 func eventReporter(before, after *object) string {
 	var old, event corev1.Event
 	if after.fullKind() != eventKind || before.decode(&old) != nil || after.decode(&event) != nil {
@@ -147,7 +148,8 @@ func occurrences(event *corev1.Event) int32 {
 	return event.Count
 }
 
-// isBinding reports whether an existing Pod was assigned to a node, which only pods/binding can do.
+// isBinding reports whether an existing Pod was assigned to a node, which is possible only through the
+// pods/binding subresource.
 func isBinding(before, after *object) bool {
 	var old, pod corev1.Pod
 	if before.fullKind() != podKind || before.decode(&old) != nil || after.decode(&pod) != nil {

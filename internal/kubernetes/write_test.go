@@ -14,7 +14,7 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// These tests use synthetic objects. TestAPIServerAttribution in test/kubernetes uses real ones.
+// These tests use synthetic objects. TestAPIServerAttribution in test/kubernetes uses real objects.
 
 // at returns the time that is the given number of seconds after a fixed start.
 func at(second int64) *metav1.Time { return &metav1.Time{Time: time.Unix(1_800_000_000+second, 0)} }
@@ -33,7 +33,8 @@ func metaWith(entries ...metav1.ManagedFieldsEntry) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Name: "web", Namespace: "shop", ManagedFields: entries}
 }
 
-// podEncoders returns functions that encode an object as a built-in and as a custom resource.
+// podEncoders returns functions that encode a Pod in protobuf, like a built-in resource, and in JSON, like
+// a custom resource.
 func podEncoders(t *testing.T) map[string]func(*corev1.Pod) []byte {
 	t.Helper()
 	return map[string]func(*corev1.Pod) []byte{
@@ -50,7 +51,8 @@ func podEncoders(t *testing.T) map[string]func(*corev1.Pod) []byte {
 	}
 }
 
-// sharedPod has four managers. Three of them wrote in the same second.
+// sharedPod returns a Pod with four field managers. helm wrote first, and the other three all wrote five
+// seconds later, so their timestamps cannot tell them apart.
 func sharedPod() *corev1.Pod {
 	kubelet := managedEntry("kubelet", 5,
 		`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{},"f:lastProbeTime":{}}}}}`)
@@ -162,7 +164,7 @@ func TestOtherChanges(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		change kubernetes.Change
-		want   string // writer or reason
+		want   string // the Writer, or the Unknown reason if there is no writer
 	}{
 		"created": {
 			change: kubernetes.Change{Value: pod(first), Created: true},

@@ -10,10 +10,14 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Cluster returns an observation of a healthy cluster with voters m1 (the leader), m2, ... at
-// https://m1:2379, https://m2:2379, ... Call its Join method before use and after every change.
+// Cluster returns an observation of a healthy cluster with the given number of voters. The members are
+// named m1, m2, and so on, and have client URLs such as https://m1:2379. The leader is m1.
+//
+// Call the observation's Join method before use and after every change.
 func Cluster(voters int) *etcd.Observation {
-	list := &etcd.MemberList{ClusterID: 0xc}
+	const clusterID = 0xc
+
+	list := &etcd.MemberList{ClusterID: clusterID}
 	for i := range voters {
 		name := fmt.Sprint("m", i+1)
 		list.Members = append(list.Members, etcd.Member{
@@ -31,7 +35,7 @@ func Cluster(voters int) *etcd.Observation {
 			List:     list,
 			Quota:    8000,
 			Status: etcd.Status{
-				ClusterID:        0xc,
+				ClusterID:        clusterID,
 				MemberID:         m.ID,
 				Version:          "3.6.16",
 				StorageVersion:   "3.6.0",

@@ -16,17 +16,19 @@ import (
 // Delete deletes the keys whose ModRevision has not changed since they were read. The number of keys must
 // not exceed etcd's limit on operations in a transaction (--max-txn-ops, 128 by default).
 //
-// It sends one transaction that either deletes all keys or reports which have changed, and then retries
-// without those. A nested transaction per key would be simpler, but takes etcd three times as long.
+// Delete sends one transaction that either deletes all the keys or reports which keys have changed. In the
+// second case, it retries without the changed keys. A nested transaction per key would be simpler but takes
+// etcd three times as long.
 //
 // deleted[i] reports whether this call deleted keys[i]. revision is the revision of the last delete, or 0
-// if nothing was deleted. Both are valid even after an error, except for the keys of a transaction whose
-// response was lost.
+// if nothing was deleted. Both results are valid even after an error, but they do not reflect a transaction
+// whose response was lost.
 //
-// etcd accepts delete-only transactions under the NOSPACE alarm. However, 3.4 before 3.4.20 and 3.5
-// before 3.5.7 reject every transaction with etcd.ErrNoSpace if the member's own database exceeds the
-// quota (#13429). They accept a plain delete, but that could remove a key that was just written. Use a
-// member whose database is below its quota, for example after a defragmentation.
+// etcd accepts delete-only transactions while the NOSPACE alarm is active. However, 3.4 before 3.4.20 and
+// 3.5 before 3.5.7 reject every transaction with etcd.ErrNoSpace if the member's own database exceeds the
+// quota (#13429). These versions accept an unconditional delete, which is not used because it could remove
+// a key that was just written. Use a member whose database is within its quota, such as a freshly
+// defragmented member.
 func (c *Client) Delete(
 	ctx context.Context, url string, keys []etcd.KeyValue,
 ) (deleted []bool, revision int64, err error) {
@@ -49,17 +51,18 @@ func (c *Client) Delete(
 				len(r.GetResponses()), len(pending))
 		}
 
-		// A successful transaction returns the results of the deletes. A failed one returns the current
-		// revisions, which show the keys to retry.
+		// A successful transaction returns the results of the deletes. A failed transaction returns each
+		// key's current revision, which shows whether to retry that key.
 		var unchanged []int
 		for i, response := range r.GetResponses() {
 			index := pending[i]
 			current := response.GetResponseRange().GetKvs()
+			isUnchanged := len(current) == 1 && current[0].GetModRevision() == keys[index].ModRevision
 			switch {
 			case r.GetSucceeded():
 				deleted[index] = response.GetResponseDeleteRange().GetDeleted() > 0
 				revision = max(revision, r.GetHeader().GetRevision())
-			case len(current) == 1 && current[0].GetModRevision() == keys[index].ModRevision:
+			case isUnchanged:
 				unchanged = append(unchanged, index)
 			}
 		}
@@ -86,7 +89,7 @@ func (c *Client) deleteUnchanged(
 		reads = append(reads, clientv3.OpGet(key, clientv3.WithKeysOnly()))
 	}
 
-	err = c.send(ctx, url, 0, "Txn", func(ctx context.Context, client *clientv3.Client) error {
+	err = c.send(ctx, url, anyMember, "Txn", func(ctx context.Context, client *clientv3.Client) error {
 		response, err := client.Txn(ctx).If(unchanged...).Then(deletes...).Else(reads...).Commit()
 		r = (*pb.TxnResponse)(response)
 		return err

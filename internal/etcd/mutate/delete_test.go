@@ -19,7 +19,7 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// store is a fake etcd server that supports the transactions that Delete sends.
+// store is a fake etcd server that supports only the transactions that Delete sends.
 type store struct {
 	pb.UnimplementedKVServer
 	t        *testing.T
@@ -79,8 +79,8 @@ func (s *store) apply(r *pb.TxnRequest) *pb.TxnResponse {
 		}
 
 		found := &pb.RangeResponse{}
-		if at := s.keys[key]; at > 0 {
-			found.Kvs = []*mvccpb.KeyValue{{Key: c.GetKey(), ModRevision: at}}
+		if modRevision := s.keys[key]; modRevision > 0 {
+			found.Kvs = []*mvccpb.KeyValue{{Key: c.GetKey(), ModRevision: modRevision}}
 		}
 		out.Responses = append(out.Responses, rangeOp(found))
 	}
@@ -91,6 +91,8 @@ func rangeOp(r *pb.RangeResponse) *pb.ResponseOp {
 	return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: r}}
 }
 
+// startStore starts a store with the keys a, b, c, and d at revision 20. It returns the store, a client, and
+// the store's URL.
 func startStore(t *testing.T) (*store, *Client, string) {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -110,7 +112,7 @@ func startStore(t *testing.T) (*store, *Client, string) {
 	return s, New(c), url
 }
 
-// listing returns keys as they were read earlier. Two of them are outdated.
+// listing returns keys as a caller might have read them earlier. Two of the keys no longer match the store.
 func listing() []etcd.KeyValue {
 	return []etcd.KeyValue{
 		{Key: []byte("a"), ModRevision: 11},
@@ -120,6 +122,7 @@ func listing() []etcd.KeyValue {
 	}
 }
 
+// The first transaction fails because b has changed and x is gone. The second transaction deletes a and c.
 func TestDelete(t *testing.T) {
 	s, client, url := startStore(t)
 
@@ -163,7 +166,8 @@ func TestDeleteUnexpectedResponses(t *testing.T) {
 		s.respond = test.respond
 
 		deleted, revision, err := client.Delete(t.Context(), url, listing())
-		if err == nil || slices.Contains(deleted, true) || len(deleted) != 4 || revision != 0 || s.txns != 1 {
+		deletedNothing := slices.Equal(deleted, []bool{false, false, false, false}) && revision == 0
+		if err == nil || !deletedNothing || s.txns != 1 {
 			t.Errorf("%s: deleted %v at revision %d in %d transactions (%v), want one failed transaction",
 				name, deleted, revision, s.txns, err)
 		}

@@ -22,8 +22,8 @@ import (
 )
 
 // Election chooses which of several replicas handles a cluster's alerts. It uses etcd's election recipe:
-// each replica writes a key that is attached to its lease, and the oldest key wins. Under NOSPACE, leases
-// can be renewed but not granted, so only replicas that joined earlier can take part.
+// each replica writes a key that is attached to its lease, and the oldest key wins. While the NOSPACE alarm
+// is active, leases can be renewed but not granted, so only replicas that joined earlier can take part.
 //
 // An election does not guarantee mutual exclusion, because a request that was sent before the lease
 // expired may arrive afterward. Every step must therefore be safe to repeat.
@@ -38,7 +38,7 @@ type Election struct {
 	leading bool // used only by Run, to log changes of leadership
 }
 
-// NewElection prepares an election below prefix. Call Run to take part in it. ttl is truncated to whole seconds
+// NewElection prepares an election under prefix. Call Run to take part. ttl is truncated to whole seconds
 // and must be at least two seconds.
 func (c *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
 	isDirectory := prefix != "/" && strings.HasSuffix(prefix, "/")
@@ -75,7 +75,7 @@ func (e *Election) markFollower() {
 	e.extend(time.Now(), 0)
 }
 
-// Leader returns the name of the replica that has won the election below prefix, as seen by the member
+// Leader returns the name of the replica that has won the election under prefix, as seen by the member
 // at url. The name is empty if no replica holds a lease.
 func (c *Client) Leader(ctx context.Context, url, prefix string) (string, error) {
 	client := c.cluster.Client(url)
@@ -94,7 +94,7 @@ func (c *Client) Leader(ctx context.Context, url, prefix string) (string, error)
 	return string(oldest.Value), nil
 }
 
-// Run takes part in the election until ctx is done, and then resigns. It retries after every failure.
+// Run takes part in the election until ctx is done and then resigns. It retries after every failure.
 func (e *Election) Run(ctx context.Context) {
 	lastLogged := ""
 	for ctx.Err() == nil {
@@ -120,7 +120,7 @@ func (e *Election) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer session.Close() // revokes the lease, so that another replica can take over immediately
+	defer session.Close() // revokes the lease so that another replica can take over immediately
 
 	return e.campaign(ctx, session)
 }
@@ -128,14 +128,14 @@ func (e *Election) run(ctx context.Context) error {
 // campaign takes part in the election until ctx is done or the session's lease or key is lost.
 func (e *Election) campaign(ctx context.Context, session *concurrency.Session) error {
 	election := concurrency.NewElection(session, e.prefix+"election")
-	ownKey := fmt.Sprintf("%selection/%x", e.prefix, session.Lease())
+	ownKey := fmt.Sprintf("%selection/%x", e.prefix, session.Lease()) // the key that Campaign writes
 
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan struct{})
 	var campaignErr error
 	go func() {
 		defer close(ended)
-		campaignErr = election.Campaign(ctx, e.name) // writes the key and waits until it is the oldest
+		campaignErr = election.Campaign(ctx, e.name) // writes the key and waits until that key is the oldest
 	}()
 
 	defer func() {
@@ -143,7 +143,7 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 		e.markFollower()
 
 		// When canceled, Campaign resigns without a deadline, which blocks forever on a lost connection.
-		// Closing the client unblocks it.
+		// Closing the client unblocks the call.
 		timeout := time.AfterFunc(e.ttl, func() { _ = session.Client().Close() })
 		<-ended
 		timeout.Stop()
@@ -168,7 +168,7 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 				return fmt.Errorf("campaign: %w", campaignErr)
 			}
 			campaigning = nil
-		case <-time.After(e.ttl / 10):
+		case <-time.After(e.ttl / renewalsPerTTL):
 		}
 	}
 }

@@ -14,6 +14,10 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
+// renewalsPerTTL is how many times a lease is renewed per TTL. Several renewals in a row can fail before
+// the tenure ends.
+const renewalsPerTTL = 10
+
 // tenure is the period during which this process may rely on a lease.
 type tenure struct {
 	mu      sync.Mutex
@@ -21,9 +25,9 @@ type tenure struct {
 	expires time.Time
 }
 
-// Holds reports whether this process may still rely on its lease. That is the case for two thirds of the
-// TTL after the last renewal was sent. Holds checks the wall clock too, because the monotonic clock stops
-// while a machine is suspended.
+// Holds reports whether this process may still rely on its lease. The lease is trusted for two-thirds of
+// its TTL, counted from when the last renewal was sent. Holds also checks the wall clock because the
+// monotonic clock stops while a machine is suspended.
 func (t *tenure) Holds() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -57,8 +61,8 @@ func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration)
 	return concurrency.NewSession(client, concurrency.WithLease(lease.ID), concurrency.WithTTL(int(ttl.Seconds())))
 }
 
-// renew renews a lease. The session's own keepalives are not enough, because they always go to the same
-// member, and a member does not respond while it is being defragmented.
+// renew renews a lease. The session's own keepalives are insufficient because they always go to the same
+// member, which stops responding while it is being defragmented.
 func (c *Client) renew(ctx context.Context, session *concurrency.Session) error {
 	client := session.Client()
 	if urls := c.endpoints(); !slices.Equal(urls, client.Endpoints()) {
@@ -72,7 +76,7 @@ func (c *Client) renew(ctx context.Context, session *concurrency.Session) error 
 }
 
 // onAnyEndpoint sends a request and retries it after a timeout, with at most one attempt per endpoint. The
-// client balances round-robin, so each attempt goes to the next endpoint.
+// client uses round-robin load balancing, so each attempt goes to the next endpoint.
 func onAnyEndpoint(ctx context.Context, client *clientv3.Client, request func(context.Context) error) (err error) {
 	const timeout = 1500 * time.Millisecond
 

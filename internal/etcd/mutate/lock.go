@@ -25,8 +25,8 @@ type Lock struct {
 	renewing sync.WaitGroup
 }
 
-// TryLock acquires the lock below prefix and holds it until Unlock is called. ttl is truncated to whole
-// seconds. It returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace while the
+// TryLock acquires the lock under prefix and holds it until Unlock is called. ttl is truncated to whole
+// seconds. TryLock returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace while the
 // NOSPACE alarm is active.
 func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
 	client, err := c.cluster.NewBalancedClient()
@@ -46,7 +46,7 @@ func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 	lock := &Lock{session: session, stop: stop}
 	lock.extend(sent, ttl)
 	lock.renewing.Go(func() {
-		for timeutil.Sleep(ctx, ttl/10) == nil {
+		for timeutil.Sleep(ctx, ttl/renewalsPerTTL) == nil {
 			sent := time.Now()
 			if c.renew(ctx, session) == nil {
 				lock.extend(sent, ttl)
@@ -56,12 +56,12 @@ func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 	return lock, nil
 }
 
-// tryLock acquires the named mutex with a new session, and returns that session.
+// tryLock acquires the named mutex with a new session and returns that session.
 func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time.Duration) (*concurrency.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ttl/3)
 	defer cancel()
 
-	// Check for a holder first, so that polling for the lock does not write to etcd.
+	// Check for a holder first so that polling for the lock does not write to etcd.
 	holders, err := client.Get(ctx, name+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err

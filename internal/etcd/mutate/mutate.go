@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package mutate contains all requests that modify etcd. Only the remediator may import it, and
-// `make lint` verifies that the exporter does not link it.
+// `make lint` verifies that the exporter does not depend on it.
 //
 // The API rules out requests that are never safe. A defragmentation must name its member, the CORRUPT
 // alarm cannot be disarmed, and a key is deleted only if it has not changed since it was read.
@@ -26,12 +26,14 @@ import (
 const (
 	// shortTimeout applies to all requests except Defragment and Snapshot.
 	shortTimeout = 10 * time.Second
-	// tryWriteTTL is the number of seconds after which TryWrite's lease expires if revoking it fails.
+	// tryWriteTTL is the TTL of TryWrite's lease in seconds. It matters only if the lease cannot be revoked.
 	tryWriteTTL = 10
+	// anyMember accepts whichever member serves a URL.
+	anyMember = 0
 )
 
 // Client modifies one cluster. The url parameter of its methods selects the endpoint that receives the
-// request. Failed requests return the errors of package etcd.
+// request. Failed requests return the errors defined in package etcd.
 type Client struct {
 	cluster *etcd.Cluster
 }
@@ -39,7 +41,7 @@ type Client struct {
 // New returns a client that uses the cluster's connections.
 func New(cluster *etcd.Cluster) *Client { return &Client{cluster: cluster} }
 
-// send sends a request with shortTimeout. A member of 0 accepts whichever member serves url.
+// send sends a request with shortTimeout. The request must reach member unless member is anyMember.
 func (c *Client) send(
 	ctx context.Context, url string, member uint64, method string, f func(context.Context, *clientv3.Client) error,
 ) error {
@@ -49,8 +51,8 @@ func (c *Client) send(
 }
 
 // Defragment rewrites the member's database without its free pages. The member serves almost no requests
-// in the meantime. The call waits until ctx is done, but canceling ctx does not stop the defragmentation.
-// If the error is etcd.ErrOtherMember, nothing was defragmented.
+// in the meantime. The call has no timeout other than ctx, and canceling ctx does not stop the
+// defragmentation. If the error is etcd.ErrOtherMember, nothing was defragmented.
 func (c *Client) Defragment(ctx context.Context, url string, member uint64) error {
 	if member == 0 {
 		return errors.New("defragment: a member ID is required")
@@ -62,8 +64,8 @@ func (c *Client) Defragment(ctx context.Context, url string, member uint64) erro
 	})
 }
 
-// MoveLeader transfers leadership from leader, which must be the member at url, to target. It returns once
-// target is the leader. It returns etcd.ErrNotLeader if the member at url is not the leader.
+// MoveLeader transfers leadership from leader, which must be the member at url, to target. It waits until
+// target has taken over. If the member at url is not the leader, the error is etcd.ErrNotLeader.
 func (c *Client) MoveLeader(ctx context.Context, url string, leader, target uint64) error {
 	return c.send(ctx, url, leader, "MoveLeader", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.MoveLeader(ctx, target)
@@ -71,10 +73,10 @@ func (c *Client) MoveLeader(ctx context.Context, url string, leader, target uint
 	})
 }
 
-// Compact discards the history before revision throughout the cluster, and waits until the given member
-// has removed that history from its database. If the revision has already been compacted, the member
-// still waits for the removal before it returns ErrCompacted, so that error counts as success. A timeout
-// does not stop the compaction. Call Compact again to keep waiting.
+// Compact discards the history before revision throughout the cluster and waits until the given member has
+// removed that history from its database. If the revision has already been compacted, the member still
+// waits for the removal before it returns ErrCompacted, so Compact treats ErrCompacted as success. A
+// timeout does not stop the compaction. Call Compact again to keep waiting.
 func (c *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
 	err := c.send(ctx, url, member, "Compact", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Compact(ctx, revision, clientv3.WithCompactPhysical())
@@ -86,19 +88,19 @@ func (c *Client) Compact(ctx context.Context, url string, member uint64, revisio
 	return err
 }
 
-// Disarm clears the NOSPACE alarm of one member.
+// Disarm clears one member's NOSPACE alarm.
 func (c *Client) Disarm(ctx context.Context, url string, member uint64) error {
-	return c.send(ctx, url, 0, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
+	return c.send(ctx, url, anyMember, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: member, Alarm: pb.AlarmType_NOSPACE})
 		return err
 	})
 }
 
-// TryWrite checks that the cluster is accepting writes by granting and revoking a lease. A grant is
-// subject to the quota just like a put. TryWrite returns etcd.ErrNoSpace if the cluster is out of space.
+// TryWrite grants and revokes a lease to check that the cluster is accepting writes. A grant is subject to
+// the quota just like a put. TryWrite returns etcd.ErrNoSpace if the cluster is out of space.
 func (c *Client) TryWrite(ctx context.Context, url string) error {
 	var lease *clientv3.LeaseGrantResponse
-	err := c.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
+	err := c.send(ctx, url, anyMember, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
 		lease, err = client.Grant(ctx, tryWriteTTL)
 		return err
 	})
@@ -106,15 +108,15 @@ func (c *Client) TryWrite(ctx context.Context, url string) error {
 		return err
 	}
 
-	return c.send(ctx, url, 0, "LeaseRevoke", func(ctx context.Context, client *clientv3.Client) error {
+	return c.send(ctx, url, anyMember, "LeaseRevoke", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Revoke(ctx, lease.ID)
 		return err
 	})
 }
 
-// Snapshot streams the member's database to w, followed by its 32-byte SHA-256 hash. It does not verify
-// the data, and after an error the data in w is unusable. A snapshot does not modify the cluster, but it
-// keeps a transaction open on the member and requires the same permissions as Defragment.
+// Snapshot streams the member's database to w, followed by its 32-byte SHA-256 hash. It does not verify the
+// hash. If Snapshot fails, the data written to w is unusable. A snapshot does not modify the cluster, but
+// it keeps a transaction open on the member and requires the same permissions as Defragment.
 func (c *Client) Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error {
 	return c.cluster.Send(ctx, url, member, "Snapshot", func(ctx context.Context, client *clientv3.Client) error {
 		// clientv3's Snapshot retries forever, which would hide a lost connection or a rejected token.
@@ -138,7 +140,7 @@ func (c *Client) Snapshot(ctx context.Context, url string, member uint64, w io.W
 	})
 }
 
-// endpoints returns the configured and the discovered client URLs.
+// endpoints returns the configured and discovered client URLs.
 func (c *Client) endpoints() []string {
 	var urls []string
 	for _, e := range c.cluster.Endpoints() {

@@ -28,7 +28,8 @@ func TestElectionRejectsPrefix(t *testing.T) {
 	}
 }
 
-// A leader that cannot renew its lease steps down two thirds of the TTL after it sent the last renewal.
+// A leader that cannot renew its lease steps down once two-thirds of the TTL has passed since it sent the
+// last successful renewal.
 func TestHoldsEndsBeforeTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, err := offlineClient(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
@@ -39,10 +40,15 @@ func TestHoldsEndsBeforeTheLease(t *testing.T) {
 			t.Fatal("the replica is the leader before the election")
 		}
 
+		const (
+			validFor      = 10 * time.Second // two-thirds of the TTL
+			responseDelay = 2 * time.Second
+		)
+
 		sent := time.Now()
-		time.Sleep(2 * time.Second) // a slow response
+		time.Sleep(responseDelay)
 		e.markLeader(sent)
-		time.Sleep(8*time.Second - time.Millisecond)
+		time.Sleep(validFor - responseDelay - time.Millisecond)
 		if !e.Holds() {
 			t.Error("the leader stepped down too early")
 		}
