@@ -29,7 +29,7 @@ func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
 		return app.ExitUsage
 	}
 
-	// Preflight problems are only warnings, because the file itself is valid.
+	// Preflight problems are only warnings because the file itself is valid.
 	problems, err := app.Preflight(ctx, cfg, f.options.Logger)
 	if err != nil {
 		problems = append(problems, err.Error())
@@ -83,7 +83,7 @@ func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
 	return app.ExitFailed
 }
 
-// runManual runs the plan, run and approve commands.
+// runManual runs the plan, run, and approve commands.
 func (f *flags) runManual(ctx context.Context, stdin *os.File, stdout, stderr io.Writer) int {
 	c := f.request
 	c.ConfigFile = f.options.ConfigFile
@@ -108,12 +108,12 @@ func (f *flags) runManual(ctx context.Context, stdin *os.File, stdout, stderr io
 	return c.Run(ctx)
 }
 
-// confirm asks a yes-or-no question on the terminal. Ctrl-C cancels ctx and counts as no.
+// confirm asks a yes-or-no question on the terminal. Ctrl-C cancels ctx and counts as "no".
 func confirm(ctx context.Context, stdin io.Reader, stderr io.Writer, question string) bool {
 	fmt.Fprint(stderr, question)
 
 	answer := make(chan string, 1)
-	go func() { // read in the background, because ctx cannot interrupt a read from a terminal
+	go func() { // read in the background because ctx cannot interrupt a read from a terminal
 		line, _ := bufio.NewReader(stdin).ReadString('\n')
 		answer <- strings.TrimSpace(line)
 	}()

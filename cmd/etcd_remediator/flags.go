@@ -76,8 +76,8 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.app.Version(version.Print("etcd_remediator"))
 	f.app.HelpFlag.Short('h')
 
-	// kingpin calls this function instead of os.Exit after printing the help or the version. It then
-	// continues parsing, so discard its output to avoid printing the help twice.
+	// kingpin calls this function instead of os.Exit after printing the help or the version. Parsing then
+	// continues, so discard any further output to avoid printing the help twice.
 	f.app.Terminate(func(int) {
 		f.printedInfo = true
 		f.app.UsageWriter(io.Discard)
@@ -131,7 +131,7 @@ func (f *flags) addServeFlags() {
 	f.options.Web = kingpinflag.AddFlags(c, "127.0.0.1:10380")
 }
 
-// addManualFlags declares the argument and the flags of the plan or run command.
+// addManualFlags declares the ACTION argument and the flags for the plan or run command.
 func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 	c.Arg("ACTION", "One of defrag, compact, prune_events, disarm, snapshot or recover_space.").
 		Required().SetValue(cli.Enum("ACTION", &f.request.Action, config.Actions...))
@@ -165,7 +165,8 @@ func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 
 // addClusterFlags declares the flags that describe a cluster when there is no configuration file.
 func (f *flags) addClusterFlags(c *kingpin.CmdClause) {
-	// Record the use of these flags, so that parse can reject them in combination with --config.file.
+	// Record when one of these flags is used so that parse can reject it in combination with
+	// --config.file.
 	flag := func(name, help string) *kingpin.FlagClause {
 		return c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
 			f.lastClusterFlag = name
@@ -189,12 +190,12 @@ func (f *flags) setBackupPath(path string) error {
 	return nil
 }
 
-// parse parses and validates the command line. Errors are always a single line.
+// parse parses and validates the command line. Any error it returns fits on one line.
 func (f *flags) parse(args []string) error {
 	var err error
 	f.command, err = f.app.Parse(args)
 	switch {
-	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // ignore err, because --help needs no arguments
+	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // ignore errors such as missing arguments
 		return nil
 	case f.printedInfo: // kingpin prints its help when there is no command
 		return errors.New("a command is required: serve, plan, run, approve, pause, resume or check-config")
@@ -202,7 +203,7 @@ func (f *flags) parse(args []string) error {
 		return err
 	}
 
-	defaultLevel := "warn" // plan and run print their steps, so they do not need to log them
+	defaultLevel := "warn" // plan and run print their steps, so logging the steps would be redundant
 	if f.command == serveCommand {
 		defaultLevel = "info"
 	}
@@ -210,8 +211,8 @@ func (f *flags) parse(args []string) error {
 	return f.resolveConfigSource()
 }
 
-// resolveConfigSource checks that the cluster is described either by a file or by flags. Without a
-// file, snapshots are written to the working directory by default.
+// resolveConfigSource checks that the cluster is described by a configuration file or by flags, but not
+// both. Without a file, it makes the working directory the snapshot action's default destination.
 func (f *flags) resolveConfigSource() error {
 	hasFile := f.options.ConfigFile != ""
 	needsFile := f.command != planCommand && f.command != runCommand

@@ -22,6 +22,7 @@ func TestBadCommandLines(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// A stdin that is not a terminal makes run require --yes.
 	stdin, err := os.Open(os.DevNull)
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +31,7 @@ func TestBadCommandLines(t *testing.T) {
 
 	tests := []struct {
 		args       string
-		want       string // in the error message
+		want       string // expected substring of the error message
 		printsHelp bool
 	}{
 		{args: "", want: "command", printsHelp: true},
@@ -73,13 +74,14 @@ func TestHelp(t *testing.T) {
 	for _, command := range []string{"", "serve", "plan", "run", "approve", "pause", "resume", "check-config"} {
 		var stdout, stderr bytes.Buffer
 		status := run(append(strings.Fields(command), "--help"), os.Stdin, &stdout, &stderr)
-		if status != 0 || stderr.Len() > 0 || strings.Count(stdout.String(), "usage: ") != 1 {
+		usageCount := strings.Count(stdout.String(), "usage: ")
+		if status != 0 || stderr.Len() > 0 || usageCount != 1 {
 			t.Errorf("%s --help: exit status %d\n%s\n%s", command, status, &stderr, &stdout)
 		}
 	}
 }
 
-// TestConfirm checks that only an explicit yes confirms a run.
+// TestConfirm checks that only an explicit "y" or "yes" confirms a run.
 func TestConfirm(t *testing.T) {
 	tests := []struct {
 		input string
@@ -102,6 +104,7 @@ func TestConfirm(t *testing.T) {
 		}
 	}
 
+	// Ctrl-C cancels the context while confirm is still waiting for input.
 	silent, writer := io.Pipe()
 	defer writer.Close()
 	ctx, cancel := context.WithCancel(t.Context())

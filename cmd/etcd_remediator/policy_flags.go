@@ -13,8 +13,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// addPolicyFlags declares the flags that override the policy for one run. The defaults in the help
-// texts apply when the policy does not set a value either.
+// addPolicyFlags declares the flags that override the policy for one run. The defaults in the help text
+// apply only when neither the flag nor the policy sets a value.
 func addPolicyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	duration := optional(c, "DURATION", config.ParseDuration)
 	maxAge := optional(c, "DURATION", parseMaxAge)
@@ -83,7 +83,7 @@ func addPolicyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 // declareFunc declares an optional flag. It sets *into only if the flag is given on the command line.
 type declareFunc[T any] func(into **T, name, help string)
 
-// optional returns a declareFunc for flags whose values are parsed by parse.
+// optional returns a declareFunc for flags whose values are converted by parse.
 func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string) (T, error)) declareFunc[T] {
 	return func(into **T, name, help string) {
 		c.Flag(name, help).PlaceHolder(placeholder).SetValue(cli.Value(func(text string) error {
@@ -109,7 +109,7 @@ func optionalBool(c *kingpin.CmdClause) declareFunc[bool] {
 	}
 }
 
-// parseMaxAge parses a duration. The word "off" is treated as zero.
+// parseMaxAge parses a duration or the word "off", which it treats as zero.
 func parseMaxAge(text string) (time.Duration, error) {
 	if text == "off" {
 		return 0, nil

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dispatch starts runs. It retries a run for an alert until the alert is handled, and starts
-// a manual run immediately. Only one run changes a cluster at a time, and only a limited number of
-// clusters are changed concurrently.
+// Package dispatch starts runs. A run for an alert is retried until the alert is handled, while a manual
+// run is started once, immediately. Only one run at a time changes a given cluster, and only a limited
+// number of clusters are changed concurrently.
 package dispatch
 
 import (
@@ -23,34 +23,39 @@ import (
 )
 
 const (
-	// After a refusal of unknown duration, the retry delay doubles from minRetryDelay to maxRetryDelay.
+	// If a guard cannot tell how long its refusal will last, the retry delay starts at minRetryDelay and
+	// doubles up to maxRetryDelay.
 	minRetryDelay = time.Minute
 	maxRetryDelay = 10 * time.Minute
-	// outageRetryDelay is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
+	// outageRetryDelay is the delay between attempts to recover from NOSPACE or take a rescue snapshot.
 	outageRetryDelay = 15 * time.Second
 
-	// maxRescueRetryDelay and maxRecoveryRetryDelay limit the retry delay after an expensive attempt.
+	// An expensive attempt during an outage lengthens the retry delay, up to maxRescueRetryDelay for a
+	// rescue snapshot and maxRecoveryRetryDelay for a recovery from NOSPACE.
 	maxRescueRetryDelay   = time.Minute
 	maxRecoveryRetryDelay = 2 * time.Minute
 	// maxDoublings keeps the exponential backoff from overflowing.
 	maxDoublings = 10
+	// Even if a guard keeps predicting a short wait, the retry delay is at least the usual backoff
+	// divided by minBackoffDivisor.
+	minBackoffDivisor = 10
 
-	// Each run queries its cluster, so runs for many clusters are started gradually, maxStarting at a
-	// time. A run no longer counts as starting after startupPeriod.
+	// Each run queries its cluster, so routine runs are started gradually, at most maxStarting at a time.
+	// A run counts as starting until startupPeriod has elapsed.
 	maxStarting   = 4
 	startupPeriod = 2 * time.Second
 
 	noSpaceAlert = "EtcdAlarmNoSpace"
 )
 
-// ErrRemoved is the cause with which a run is stopped when its cluster leaves the configuration.
+// ErrRemoved is the cause given for stopping a run whose cluster is no longer in the configuration.
 var ErrRemoved = errors.New("the cluster was removed from the configuration, or its settings are invalid")
 
 var errChanged = errors.New("the settings of the cluster have changed")
 
 // Config is the part of a Dispatcher's configuration that a reload replaces.
 type Config struct {
-	Clusters []remediate.RunContext // templates, without the fields that belong to a run
+	Clusters []remediate.RunContext // one template per cluster, with the per-run fields unset
 	Policies []config.Policy
 	Guards   []remediate.Guard
 }
@@ -60,38 +65,40 @@ type Options struct {
 	State *state.State
 	// Action returns a new action for each run.
 	Action func() remediate.Action
-	// Lock acquires the lock that the runs of all processes share. It returns nil if no lock is used.
+	// Lock acquires the cluster's lock, which is shared by all processes. It returns nil if the run may
+	// proceed without a lock.
 	Lock func(ctx context.Context, cluster string) (Lock, error)
-	// Concurrent is the number of clusters that may be in maintenance at the same time.
+	// Concurrent is the maximum number of clusters that may be in maintenance at the same time.
 	Concurrent int
 	// Finished is called for each run that has reached an outcome.
 	Finished func(*remediate.Run)
 	Log      *slog.Logger
 }
 
-// Dispatcher starts runs.
+// Dispatcher starts runs for alerts and for manual requests, and tracks them until they finish.
 type Dispatcher struct {
 	Options
 	wake      chan struct{}
 	runs      sync.WaitGroup
-	approving sync.Mutex // serializes approving runs and expiring them
+	approving sync.Mutex // keeps a run from being approved and expired at the same time
 
 	mu             sync.Mutex
 	config         Config
-	reservations   map[string]*reservation // by cluster: the run that may change it
+	reservations   map[string]*reservation // by cluster name; held by the run that may change the cluster
 	running        map[string]*activeRun   // by run ID
 	attempts       map[alertKey]Attempt
 	lastRunCreated time.Time // creation time of the newest run
 	stopped        bool
 }
 
-// target is a policy on a cluster.
+// target identifies one policy as applied to one cluster.
 type target struct {
 	policy  string
 	cluster string
 }
 
-// alertKey identifies an alert until it is handled or resolved. If it fires again, it has a new key.
+// alertKey identifies one firing of an alert, which lasts until the alert is handled or resolved. An alert
+// that fires again gets a new key.
 type alertKey struct {
 	target
 	acceptedAt int64 // Unix time in nanoseconds
@@ -118,7 +125,7 @@ type activeRun struct {
 	progress    string
 }
 
-// New returns a Dispatcher with an empty Config. It handles alerts once Run is called.
+// New returns a Dispatcher with an empty Config. Call Run to start handling alerts.
 func New(o Options) *Dispatcher {
 	return &Dispatcher{
 		Options:      o,
@@ -129,9 +136,9 @@ func New(o Options) *Dispatcher {
 	}
 }
 
-// Configure replaces the configuration. If a cluster was removed or has a new client, its runs stop
-// after their current step. All other runs keep their configuration. Refused alerts are retried if
-// their policy has changed.
+// Configure replaces the configuration. If a cluster was removed or has a new client, its runs stop after
+// their current step. All other runs continue with the configuration they started with. Refused alerts
+// whose policy has changed are retried immediately.
 func (d *Dispatcher) Configure(c Config) {
 	defer d.Wake()
 	d.mu.Lock()
@@ -157,7 +164,7 @@ func (d *Dispatcher) Configure(c Config) {
 	}
 }
 
-// stopCause returns why a reload must stop the runs of a cluster, or nil if they may continue.
+// stopCause returns the reason that a reload must stop a cluster's runs, or nil if they may continue.
 func stopCause(old, current Config, cluster string) error {
 	before, existed := old.cluster(cluster)
 	after, exists := current.cluster(cluster)
@@ -227,7 +234,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	d.Wait()
 }
 
-// Wait prevents new runs from starting and waits for those in progress.
+// Wait prevents new runs from starting and waits for the runs in progress to finish.
 func (d *Dispatcher) Wait() {
 	d.mu.Lock()
 	d.stopped = true
@@ -242,8 +249,8 @@ type dueAlert struct {
 	dueSince time.Time
 }
 
-// startDue starts a run for every urgent alert that is due, and for the few routine alerts that have
-// waited longest.
+// startDue starts a run for every urgent alert that is due. It also starts runs for routine alerts,
+// longest waiting first, as long as fewer than maxStarting runs are starting.
 func (d *Dispatcher) startDue(ctx context.Context) {
 	urgent, routine := d.triageAlerts()
 
@@ -256,13 +263,13 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 	}
 }
 
-// triageAlerts returns the alerts that need a run now. It also drops the alerts that the configuration no longer
-// allows, and reopens handled alerts whose outage has returned.
+// triageAlerts returns the alerts that need a run now. It also drops alerts whose run the configuration no
+// longer allows and reopens handled alerts whose outage has returned.
 func (d *Dispatcher) triageAlerts() (urgent, routine []dueAlert) {
 	configuration := d.currentConfig()
 
-	// Read the runs before the alerts. Otherwise a run could handle its alert and finish in between, and
-	// the alert would be started a second time.
+	// Read the runs before the alerts. Otherwise, a run could handle its alert and finish between the two
+	// reads, and a second run would be started for that alert.
 	busy := d.busyAlerts()
 
 	for _, a := range d.State.Alerts() {
@@ -310,8 +317,8 @@ func (d *Dispatcher) startAlert(ctx context.Context, a dueAlert) {
 	}
 }
 
-// isUrgent reports whether the run for an alert may end NOSPACE or take a rescue snapshot. The name of
-// the alert counts too, because the cluster may not have been observed yet.
+// isUrgent reports whether an alert's run may recover from NOSPACE or take a rescue snapshot. It checks
+// the alert's name as well as the latest observation because the cluster may not have been observed yet.
 func isUrgent(a state.Alert, policy config.Policy, latest *etcd.Observation) bool {
 	switch {
 	case policy.Mode == config.ModePlan:
@@ -338,7 +345,7 @@ func (d *Dispatcher) countStarting() (count int) {
 	return count
 }
 
-// busyAlerts returns the targets of the alerts whose run is in progress or awaiting approval.
+// busyAlerts returns the targets that already have a run in progress or awaiting approval.
 func (d *Dispatcher) busyAlerts() map[target]bool {
 	busy := map[target]bool{}
 
@@ -356,9 +363,9 @@ func (d *Dispatcher) busyAlerts() map[target]bool {
 	return busy
 }
 
-// reopenIfNeeded makes a handled alert pending again if the outage has returned. When the database fills
-// up or the quorum is lost again right after a run, the alert never resolves, so Alertmanager sends no
-// new notification.
+// reopenIfNeeded makes a handled alert pending again if the outage has returned. If the database fills up
+// again or quorum is lost again right after a run, the alert never resolves, so Alertmanager sends no new
+// notification.
 func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest *etcd.Observation) {
 	handlesOutages := policy.EndsOutage() || policy.Action == config.ActionSnapshot
 	if !handlesOutages {
@@ -369,7 +376,7 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 		return r.Cluster != a.Cluster || r.Policy != a.Policy
 	})
 
-	// An observation from before the end of a run does not show the effect of that run.
+	// An observation made before a run finished does not show that run's effect.
 	outdated := slices.ContainsFunc(runs, func(r *remediate.Run) bool { return !latest.At.After(r.FinishedAt) })
 	if outdated {
 		return
@@ -392,8 +399,8 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 	d.Wake()
 }
 
-// hasNewDataToRescue reports whether a snapshot policy needs another run: the quorum is lost, and the
-// newest survivor has data that the last run did not see.
+// hasNewDataToRescue reports whether a snapshot policy needs another run because quorum is lost and the
+// most up-to-date survivor has data that the last run did not see.
 func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *remediate.Run) bool {
 	if policy.Action != config.ActionSnapshot {
 		return false
@@ -406,9 +413,9 @@ func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *re
 	return !last.Rescues() || last.Plan.Revision != survivors[0].Status.Revision
 }
 
-// isDue reports whether it is time for another attempt. The retry delay is skipped if the NOSPACE alarm has
-// been raised or disarmed, or if there is new data to rescue. A recovery that could not free enough space
-// is not retried until the cluster changes.
+// isDue reports whether it is time for another attempt. The retry delay is skipped if the NOSPACE alarm
+// has been raised or disarmed since the last attempt, or if there is new data to rescue. A recovery that
+// could not free enough space is not retried until the cluster changes.
 func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 	if a.Next.IsZero() {
 		return true
@@ -416,25 +423,27 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 
 	observedSince := latest.At.After(a.Run.FinishedAt)
 	alarmChanged := a.Run.Plan != nil && latest.AlarmsErr == nil && latest.NoSpace() != a.Run.Outage()
+	stillStalled := a.Run.StalledAt == remediate.Fingerprint(latest)
 	switch {
 	case observedSince && policy.EndsOutage() && alarmChanged:
 		return true
 	case observedSince && hasNewDataToRescue(policy, latest, a.Run):
 		return true
-	case a.Run.StalledAt == remediate.Fingerprint(latest):
+	case stillStalled:
 		return false
 	default:
 		return !time.Now().Before(a.Next)
 	}
 }
 
-// pendingAlert returns the alert for a policy and cluster, and reports whether it is firing and not yet handled.
+// pendingAlert returns the alert for a policy and cluster and reports whether the alert is firing but not
+// yet handled.
 func (d *Dispatcher) pendingAlert(policy, cluster string) (state.Alert, bool) {
 	a, firing := d.State.Alert(policy, cluster)
 	return a, firing && !a.Handled
 }
 
-// updateAlert marks the alert of a finished run as handled, or schedules another attempt.
+// updateAlert marks a finished run's alert as handled or schedules another attempt.
 func (d *Dispatcher) updateAlert(run *remediate.Run) {
 	if run.Trigger.Kind != remediate.TriggerAlert || run.Outcome == remediate.AwaitingApproval {
 		return
@@ -452,7 +461,7 @@ func (d *Dispatcher) updateAlert(run *remediate.Run) {
 	}
 }
 
-// needsRetry reports whether the alert of a finished run needs another attempt.
+// needsRetry reports whether a finished run's alert needs another attempt.
 func needsRetry(run *remediate.Run) bool {
 	switch run.Outcome {
 	case remediate.Succeeded, remediate.NothingToDo, remediate.Planned, remediate.Expired:
@@ -466,7 +475,7 @@ func needsRetry(run *remediate.Run) bool {
 	}
 }
 
-// scheduleRetry records an unsuccessful run for an alert, and sets the time of the next attempt.
+// scheduleRetry records an unsuccessful run for an alert and sets the time of the next attempt.
 func (d *Dispatcher) scheduleRetry(a state.Alert, run *remediate.Run) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -474,7 +483,7 @@ func (d *Dispatcher) scheduleRetry(a state.Alert, run *remediate.Run) {
 	count := d.attempts[keyOf(a)].Count
 	d.attempts[keyOf(a)] = Attempt{Run: run, Count: count + 1, Next: time.Now().Add(retryDelay(run, count))}
 
-	// Forget the attempts from earlier times that this alert fired.
+	// Forget the attempts from earlier firings of this alert.
 	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool {
 		return key.policy == a.Policy && key.cluster == a.Cluster && key != keyOf(a)
 	})
@@ -495,14 +504,15 @@ func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 		return retryDelayInOutage(run)
 	case handlesOutages && run.Plan == nil: // the cluster was unreachable, so there may be an outage
 		return outageRetryDelay
-	case run.RetryAfter > 0: // back off a little, even if the guard keeps predicting a short wait
-		return max(run.RetryAfter, backoff/10)
+	case run.RetryAfter > 0: // a guard has predicted when its refusal will clear
+		return max(run.RetryAfter, backoff/minBackoffDivisor)
 	default:
 		return backoff
 	}
 }
 
-// retryDelayInOutage returns the retry delay during an outage, which does not grow with the number of attempts.
+// retryDelayInOutage returns the retry delay during an outage. Unlike the usual delay, it does not grow
+// with the number of attempts.
 func retryDelayInOutage(run *remediate.Run) time.Duration {
 	if run.RetryAfter > 0 {
 		return min(run.RetryAfter, outageRetryDelay)
@@ -513,8 +523,8 @@ func retryDelayInOutage(run *remediate.Run) time.Duration {
 		return outageRetryDelay
 	}
 
-	// Expiring leases keep changing a full database, and each change triggers another attempt. Scale
-	// the delay with the work done, so that a large database is not defragmented or read continuously.
+	// Expiring leases keep changing a full database, and each change triggers another attempt. Wait twice
+	// as long as the run spent working so that a large database is not defragmented or read continuously.
 	worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
 	return min(max(outageRetryDelay, 2*worked), maxRecoveryRetryDelay)
 }
@@ -527,20 +537,20 @@ func (d *Dispatcher) LastAttempt(a state.Alert) Attempt {
 	return d.attempts[keyOf(a)]
 }
 
-// dropAlert marks an alert as handled without a run, and logs the reason.
+// dropAlert marks an alert as handled without starting a run and logs the reason.
 func (d *Dispatcher) dropAlert(a state.Alert, reason string) {
 	d.Log.Warn("alert dropped", "alert", a.Name, "policy", a.Policy, "cluster", a.Cluster, "reason", reason)
 	d.markHandled(a)
 }
 
-// markHandled marks an alert as handled, and logs any failure to do so.
+// markHandled marks an alert as handled and logs any failure to do so.
 func (d *Dispatcher) markHandled(a state.Alert) {
 	if err := d.State.MarkHandled(a); err != nil {
 		d.Log.Error("cannot mark alert as handled", "policy", a.Policy, "cluster", a.Cluster, "err", err)
 	}
 }
 
-// expireApprovals finishes the runs that were not approved in time, or whose plan no longer applies.
+// expireApprovals expires the runs that were not approved in time or whose plan no longer applies.
 func (d *Dispatcher) expireApprovals() {
 	d.approving.Lock()
 	defer d.approving.Unlock()
@@ -558,7 +568,7 @@ func (d *Dispatcher) expireApprovals() {
 	}
 }
 
-// whyExpired returns why a run can no longer be approved, or an empty string if it can.
+// whyExpired returns the reason that a run can no longer be approved, or "" if it still can be.
 func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 	if r.Plan == nil {
 		return "the run was planned by an older version"
@@ -576,7 +586,7 @@ func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 		return "the plan was not made for the current endpoints of the cluster"
 	}
 
-	// The remaining check only concerns policies whose plan depends on the NOSPACE alarm.
+	// The remaining check applies only to policies whose plan depends on the NOSPACE alarm.
 	policy, _, err := configuration.choose(Request{Cluster: r.Cluster, Policy: r.Policy})
 	if err != nil || !policy.EndsOutage() {
 		return ""
@@ -616,7 +626,7 @@ func (d *Dispatcher) Queued() (waiting int) {
 	return waiting
 }
 
-// Progress describes the progress of a run's current step. It returns an empty string if that is unknown.
+// Progress describes how far a run's current step has gotten. It returns "" if the progress is unknown.
 func (d *Dispatcher) Progress(id string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()

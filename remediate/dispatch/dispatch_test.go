@@ -23,7 +23,7 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// fixture is a dispatcher with a real state, and fake clusters, actions and guards.
+// fixture is a dispatcher with a real state and fake clusters, actions, and guards.
 type fixture struct {
 	remediate.Live
 	remediate.History
@@ -37,7 +37,7 @@ type fixture struct {
 	stepErr      error
 	noSpace      atomic.Bool
 	noQuorum     atomic.Bool
-	stalls       bool // runs report that another attempt is useless
+	stalls       bool // runs report that retrying is pointless until the cluster changes
 	writes       atomic.Int64
 
 	// These fields record what has happened.
@@ -65,6 +65,7 @@ func (f *fixture) Latest() *etcd.Observation {
 	return o
 }
 
+// check is the fake guard. It refuses every step while f.refuse is set.
 func (f *fixture) check(context.Context, *remediate.RunContext, *remediate.Step) error {
 	if b := f.refuse.Load(); b != nil {
 		return b
@@ -72,7 +73,7 @@ func (f *fixture) check(context.Context, *remediate.RunContext, *remediate.Step)
 	return nil
 }
 
-// fakeAction has a single step. If the policy keeps history, it waits first.
+// fakeAction has a single compaction step. If the policy sets keep explicitly, a wait step comes first.
 type fakeAction struct{ *fixture }
 
 func (fakeAction) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
@@ -114,7 +115,8 @@ func (a fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase re
 	return a.stepErr
 }
 
-// withDispatcher calls test while a dispatcher is running with policy p for the clusters a and b.
+// withDispatcher calls test while a dispatcher is running with a single policy, "p", that covers the
+// clusters "a" and "b".
 func withDispatcher(t *testing.T, mode string, concurrent int, test func(f *fixture)) {
 	t.Helper()
 	dir := t.TempDir()
@@ -158,7 +160,8 @@ func withDispatcher(t *testing.T, mode string, concurrent int, test func(f *fixt
 	})
 }
 
-// configure loads a configuration in which policy p covers the given clusters. If mode is empty, there is no policy.
+// configure loads a configuration with the clusters "a" and "b" and a policy "p" that covers the given
+// clusters. If mode is empty, the policy is left out.
 func (f *fixture) configure(mode string, clusters ...string) {
 	c := Config{Guards: []remediate.Guard{{Name: "guard", Steps: []string{remediate.StepCompact}, Check: f.check}}}
 	for _, name := range []string{"a", "b"} {
@@ -202,18 +205,18 @@ func (f *fixture) awaitingApproval() (all []*remediate.Run) {
 	})
 }
 
-// advance moves the fake clock forward, and waits until all goroutines are blocked.
+// advance moves the fake clock forward and waits until all goroutines are blocked.
 func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// TestDuplicates checks that repeated notifications of an alert start only one run.
+// TestDuplicates checks that repeated notifications for the same policy and cluster start only one run.
 func TestDuplicates(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Minute
 		for i := range 10 {
-			f.fireAlert(t, "a", fmt.Sprint(i%2))
+			f.fireAlert(t, "a", fmt.Sprint(i%2)) // alternate between two fingerprints
 			advance(time.Second)
 		}
 
@@ -227,14 +230,14 @@ func TestDuplicates(t *testing.T) {
 	})
 }
 
-// TestRetries checks that a refused run is retried with a growing delay, until it is allowed or the alert
-// is resolved.
+// TestRetries checks that a refused run is retried with a growing delay until the guard allows it or the
+// alert resolves.
 func TestRetries(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
 		f.fireAlert(t, "a", "1")
 		advance(30 * time.Minute)
-		if attempts := len(f.outcomes()); attempts != 6 { // immediately, and after 1, 2, 4, 8 and 10 minutes
+		if attempts := len(f.outcomes()); attempts != 6 { // immediately, then after 1, 2, 4, 8, and 10 minutes
 			t.Errorf("got %d attempts in half an hour, want 6", attempts)
 		}
 
@@ -257,7 +260,7 @@ func TestRetries(t *testing.T) {
 	})
 }
 
-// TestRetryAfter checks that a run that is refused for five hours is retried after five hours, or when its
+// TestRetryAfter checks that a run refused for five hours is not retried until that time is up or its
 // policy changes.
 func TestRetryAfter(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
@@ -286,7 +289,7 @@ func TestRetryAfter(t *testing.T) {
 	})
 }
 
-// TestSixHours checks that an alert is no longer retried six hours after its last notification.
+// TestSixHours checks that retries stop six hours after an alert's last notification.
 func TestSixHours(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
@@ -313,9 +316,11 @@ func TestFailureEndsIt(t *testing.T) {
 	})
 }
 
-// TestOneAtATime checks that each cluster has one active run at a time, and that the number of clusters
-// with an active run is limited.
+// TestOneAtATime checks that a cluster has only one active run at a time and that Options.Concurrent
+// limits how many clusters have an active run.
 func TestOneAtATime(t *testing.T) {
+	const totalRuns = 5 // two for alerts and three started manually
+
 	for _, concurrent := range []int{1, 2} {
 		withDispatcher(t, config.ModeEnforce, concurrent, func(f *fixture) {
 			f.stepDuration = time.Minute
@@ -330,22 +335,22 @@ func TestOneAtATime(t *testing.T) {
 			}
 
 			advance(10 * time.Second)
-			if n := f.Queued(); n != 5-concurrent {
-				t.Errorf("%d runs are queued, want %d", n, 5-concurrent)
+			if n := f.Queued(); n != totalRuns-concurrent {
+				t.Errorf("%d runs are queued, want %d", n, totalRuns-concurrent)
 			}
 
 			advance(10 * time.Minute)
 			if n := f.maxActive.Load(); n != int64(concurrent) {
 				t.Errorf("got %d concurrent steps, want %d", n, concurrent)
 			}
-			if n := f.applied.Load(); n != 5 {
-				t.Errorf("got %d runs, want 5", n)
+			if n := f.applied.Load(); n != totalRuns {
+				t.Errorf("got %d runs, want %d", n, totalRuns)
 			}
 		})
 	}
 }
 
-// TestApproval checks that a run can be approved once, and only within half an hour.
+// TestApproval checks that a run can be approved only once and only within 30 minutes.
 func TestApproval(t *testing.T) {
 	withDispatcher(t, config.ModeApprove, 1, func(f *fixture) {
 		requestApproval := func() *remediate.Run {
@@ -390,8 +395,8 @@ func TestApproval(t *testing.T) {
 	})
 }
 
-// TestStop checks that a shutdown finishes the active run, does not start a queued one, and leaves the
-// queued run's alert pending.
+// TestStop checks that a shutdown lets the active run finish, does not start the queued run, and leaves
+// the queued run's alert pending.
 func TestStop(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Minute
@@ -419,7 +424,7 @@ func TestStop(t *testing.T) {
 func TestReload(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(f *fixture)
-		want   int64
+		want   int64 // runs that change a cluster: 2 if the queued run goes ahead, otherwise 1
 	}{
 		"nothing changed": {change: func(*fixture) {}, want: 2},
 		"mode changed to plan": {
@@ -448,15 +453,16 @@ func TestReload(t *testing.T) {
 	}
 }
 
-// TestApprovedRunWaits checks that an approved run does not expire while it is queued, and does not start
-// if its policy has changed in the meantime.
+// TestApprovedRunWaits checks that an approved run does not expire while it is queued but is refused if
+// its policy stops allowing the cluster in the meantime.
 func TestApprovedRunWaits(t *testing.T) {
 	for _, allowed := range []bool{true, false} {
 		withDispatcher(t, config.ModeApprove, 1, func(f *fixture) {
 			f.stepDuration = time.Hour
 			f.fireAlert(t, "a", "1")
-			advance(29 * time.Minute)
+			advance(29 * time.Minute) // one minute before the plan expires
 
+			// Occupy the only slot for an hour so that the approved run has to wait.
 			if _, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "b"}, "ann"); err != nil {
 				t.Fatal(err)
 			}
@@ -488,14 +494,14 @@ func TestApprovedRunWaits(t *testing.T) {
 	}
 }
 
-// TestUsage checks that invalid requests return a UsageError, and that a manual dry run is not stored.
+// TestUsage checks that invalid requests return a UsageError and that a manual dry run is not stored.
 func TestUsage(t *testing.T) {
 	withDispatcher(t, config.ModePlan, 1, func(f *fixture) {
 		for name, q := range map[string]Request{
 			"unknown cluster":          {Action: config.ActionCompact, Cluster: "z"},
 			"unknown policy":           {Action: config.ActionCompact, Cluster: "a", Policy: "z"},
 			"policy of another action": {Action: config.ActionDefrag, Cluster: "a", Policy: "p"},
-			"no parameters":            {Action: config.ActionPruneEvents, Cluster: "a"},
+			"pruning not enabled":      {Action: config.ActionPruneEvents, Cluster: "a"},
 		} {
 			_, err := f.Start(f.ctx, q, "ann")
 			if _, usage := errors.AsType[UsageError](err); !usage {

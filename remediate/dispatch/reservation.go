@@ -23,7 +23,7 @@ const (
 
 var errPreempted = errors.New("a recovery from NOSPACE needs the cluster")
 
-// Lock prevents the runs of other processes from changing a cluster.
+// Lock prevents runs in other processes from changing a cluster.
 type Lock interface {
 	// Holds reports whether the lock is still held.
 	Holds() bool
@@ -31,8 +31,8 @@ type Lock interface {
 	Unlock()
 }
 
-// reservation implements remediate.Reservation. It first excludes the other runs in this process, and then takes the
-// Lock to exclude other processes.
+// reservation implements remediate.Reservation. It first excludes other runs in this process and then
+// takes the Lock to exclude other processes.
 type reservation struct {
 	d       *Dispatcher
 	run     *remediate.Run
@@ -45,7 +45,8 @@ type reservation struct {
 
 // Acquire implements remediate.Reservation.
 func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
-	// A rescue does not wait for other runs. It only reads, and the survivor could be restarted at any time.
+	// A rescue does not wait for other runs because it only reads and because the surviving member could
+	// be restarted at any time.
 	if c.Rescues() {
 		return false, r.checkStillWanted(c.Policy)
 	}
@@ -61,7 +62,8 @@ func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *r
 		}
 	}
 
-	// The lock needs a lease, which etcd does not grant under NOSPACE. A snapshot only reads, so it needs no lock.
+	// The lock needs a lease, which etcd does not grant under NOSPACE. A snapshot only reads, so it does
+	// not need the lock.
 	needsLock := !c.Outage && s.Action != remediate.StepSnapshot
 	if !needsLock || r.lock != nil {
 		return isNew, nil
@@ -70,8 +72,8 @@ func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *r
 	return isNew || r.lock != nil, err
 }
 
-// waitForCluster reserves the cluster within this process. It polls, so that it notices when the run is no longer
-// wanted, and returns remediate.ErrQueued if the cluster is still busy after queueTimeout.
+// waitForCluster reserves the cluster within this process. It polls so that it notices when the run is no
+// longer wanted. It returns remediate.ErrQueued if the cluster is still busy after queueTimeout.
 func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContext) error {
 	start := time.Now()
 	for {
@@ -91,7 +93,8 @@ func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContex
 	}
 }
 
-// checkStillWanted refuses if the configuration or the alert has changed while the run was waiting.
+// checkStillWanted returns a *remediate.Blocked error if the run should no longer proceed because the
+// configuration changed or the alert resolved while the run was waiting.
 func (r *reservation) checkStillWanted(planned config.Policy) error {
 	policy, _, err := r.d.currentConfig().choose(r.request)
 	_, pending := r.d.pendingAlert(r.run.Policy, r.run.Cluster)
@@ -117,8 +120,9 @@ func (r *reservation) checkStillWanted(planned config.Policy) error {
 	return &remediate.Blocked{Guard: remediate.RefusedPlan, Reason: reason}
 }
 
-// tryReserve reserves the cluster if it is free. A recovery from NOSPACE does not count toward
-// max_concurrent_clusters, and stops any maintenance of its cluster after the current step.
+// tryReserve reserves the cluster if it is free and reports whether it did. A recovery from NOSPACE
+// (outage is true) does not count toward max_concurrent_clusters, and it preempts any maintenance on the
+// same cluster, which stops after its current step.
 func (r *reservation) tryReserve(outage bool) bool {
 	d := r.d
 	d.mu.Lock()

@@ -20,12 +20,13 @@ import (
 type Request struct {
 	Action  string `json:"action"`
 	Cluster string `json:"cluster"`
-	// Policy defaults to the first policy for the action that allows the cluster.
+	// Policy is the name of the policy to use. It defaults to the first policy that has the requested
+	// action and allows the cluster.
 	Policy string `json:"policy,omitempty"`
 	// Plan requests a dry run, which is not stored.
 	Plan           bool `json:"plan,omitempty"`
 	IgnoreCooldown bool `json:"ignore_cooldown,omitempty"`
-	// WaitSeconds is how long the run may wait for guards that refuse temporarily.
+	// WaitSeconds is how long the run may wait for temporary refusals to clear.
 	WaitSeconds int `json:"wait_seconds,omitempty"`
 
 	// Only commands on the same host may set these fields.
@@ -33,7 +34,7 @@ type Request struct {
 	Confirmed *remediate.Plan   `json:"confirmed,omitempty"` // the plan that the operator has confirmed
 }
 
-// Errors that Start, Approve and Stop return.
+// Errors returned by Start, Approve, and Stop.
 var (
 	ErrUnknownRun  = errors.New("no such run")
 	ErrNotAwaiting = errors.New("the run is not waiting for approval")
@@ -58,7 +59,7 @@ func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool)
 	return cluster, false
 }
 
-// choose returns the policy and the cluster for a request. The error is a UsageError.
+// choose returns the policy and the cluster for a request. Any error it returns is a UsageError.
 func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext, err error) {
 	cluster, exists := c.cluster(q.Cluster)
 	if !exists {
@@ -68,7 +69,8 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 	for _, p := range c.Policies {
 		sameAction := q.Action == "" || p.Action == q.Action
 		named := q.Policy == p.Name
-		// A rescue-only policy is never the default, because it takes no snapshot while there is a quorum.
+		// A rescue-only policy is never the default because it takes no snapshot while the cluster has
+		// quorum.
 		isDefault := q.Policy == "" && !p.OnlyRescues()
 		selected := named || isDefault
 
@@ -97,9 +99,9 @@ func (q Request) manualPolicy(p config.Policy) config.Policy {
 	return p.ForManualRun(*cmp.Or(q.Overrides, &config.Overrides{}))
 }
 
-// Start starts a manual run in the background on behalf of the operator named by, and returns the run.
-// A dry run is complete when Start returns. The context must last as long as the run, so it cannot be the
-// context of an HTTP request.
+// Start starts a manual run in the background and returns the run. The by argument names the operator who
+// requested it. A dry run is already complete when Start returns. ctx must last as long as the run, so it
+// cannot be an HTTP request's context.
 func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediate.Run, error) {
 	p, _, err := d.currentConfig().choose(q)
 	if err != nil {
@@ -132,8 +134,8 @@ func (r Refusal) String() string {
 	return fmt.Sprintf("policy %s would be refused on cluster %s: %s: %s", r.Policy, r.Cluster, r.Guard, r.Reason)
 }
 
-// Preflight observes a cluster and returns the lasting refusals of its policies. Guards that refuse
-// for the same reason count once.
+// Preflight observes a cluster and returns the persistent refusals for its policies. If several guards
+// refuse a policy for the same reason, only the first is reported.
 func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Refusal) {
 	configuration := d.currentConfig()
 
@@ -147,7 +149,8 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 			observation = cluster.Live.Observe(ctx)
 		}
 
-		// The ledger stays empty, because pauses, open breakers and state errors are reported separately.
+		// The ledger is left empty because pauses, open breakers, and state errors are reported
+		// separately.
 		cluster.Policy = p
 		cluster.Observation = observation
 		cluster.Now = time.Now
@@ -201,13 +204,13 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 	return d.start(ctx, run, q)
 }
 
-// newRun returns a run with a unique ID that sorts by time.
+// newRun returns a new run with a unique ID. IDs sort in order of creation.
 func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger) *remediate.Run {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	now := time.Now()
-	if !now.After(d.lastRunCreated) { // the clock may be coarse
+	if !now.After(d.lastRunCreated) { // keep IDs unique even if the clock is coarse
 		now = d.lastRunCreated.Add(time.Nanosecond)
 	}
 	d.lastRunCreated = now
@@ -227,7 +230,7 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 	}
 }
 
-// start stores a run and executes it in the background. It returns a copy of the run as it was accepted.
+// start stores a run and executes it in the background. It returns a copy of the run's initial state.
 func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
 	ctx, stop := context.WithCancelCause(ctx)
 	entry := &activeRun{cluster: run.Cluster, startedAt: time.Now(), stop: stop, ended: make(chan struct{})}
@@ -252,7 +255,7 @@ func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (
 	return &accepted, nil
 }
 
-// register adds a run to those in progress. It returns false if the Dispatcher is shutting down.
+// register records that a run is in progress. It returns false if the Dispatcher is shutting down.
 func (d *Dispatcher) register(id string, entry *activeRun) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -265,7 +268,7 @@ func (d *Dispatcher) register(id string, entry *activeRun) bool {
 	return true
 }
 
-// unregister removes a run from those in progress, and releases its context.
+// unregister records that a run is no longer in progress and releases its context.
 func (d *Dispatcher) unregister(id string, entry *activeRun) {
 	entry.stop(nil)
 	close(entry.ended)
@@ -279,11 +282,11 @@ func (d *Dispatcher) unregister(id string, entry *activeRun) {
 	d.runs.Done()
 }
 
-// execute executes a run and then updates its alert.
+// execute calls tryExecute, records an outcome if the run could not start, and updates the run's alert.
 func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request) {
 	if err := d.tryExecute(ctx, run, q); err != nil {
 		switch {
-		case run.Outcome != "": // the run has finished, so only storing it has failed
+		case run.Outcome != "": // the run finished but could not be stored
 			d.Log.Error("cannot store run", "run", run.ID, "err", err)
 		case ctx.Err() != nil:
 			d.finish(run, remediate.Interrupted, err.Error())
@@ -294,8 +297,8 @@ func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request)
 	d.updateAlert(run)
 }
 
-// tryExecute executes a run with the current configuration. It returns an error if the run did not
-// start or its outcome cannot be stored.
+// tryExecute executes a run with the current configuration. It returns an error if the run could not start
+// or its outcome could not be stored.
 func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Request) error {
 	c := d.currentConfig()
 	p, cluster, err := c.choose(q)
@@ -367,7 +370,7 @@ func (d *Dispatcher) finish(run *remediate.Run, outcome remediate.Outcome, reaso
 	d.report(run)
 }
 
-// report logs the outcome of a run and calls Options.Finished.
+// report logs a run's outcome and calls Options.Finished.
 func (d *Dispatcher) report(run *remediate.Run) {
 	log := d.logFuncFor(run)
 	log("run finished", "cluster", run.Cluster, "policy", run.Policy, "run", run.ID,
@@ -379,12 +382,12 @@ func (d *Dispatcher) report(run *remediate.Run) {
 	d.Finished(run)
 }
 
-// logFuncFor returns the logging function whose level fits the outcome of a run.
+// logFuncFor returns the logging function whose level suits a run's outcome.
 func (d *Dispatcher) logFuncFor(run *remediate.Run) func(msg string, args ...any) {
 	if run.Manual() { // the operator already sees the result
 		return d.Log.Info
 	}
-	if run.Rescues() && run.Outcome == remediate.Planned { // the quorum is lost, but no snapshot was taken
+	if run.Rescues() && run.Outcome == remediate.Planned { // quorum is lost, but no snapshot was taken
 		return d.Log.Warn
 	}
 

@@ -14,7 +14,7 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// editPolicy reloads the configuration with a change.
+// editPolicy applies edit to the first policy and reloads the configuration.
 func (f *fixture) editPolicy(edit func(*config.Policy)) {
 	c := f.currentConfig()
 	c.Policies = slices.Clone(c.Policies)
@@ -32,7 +32,7 @@ func (f *fixture) startManually(t *testing.T, q Request) {
 	advance(time.Second)
 }
 
-// raiseNoSpace raises NOSPACE, and sends an alert for a policy that recovers from it.
+// raiseNoSpace raises the NOSPACE alarm, switches the policy to recover_space, and fires its alert.
 func (f *fixture) raiseNoSpace(t *testing.T, cluster string) {
 	t.Helper()
 	f.editPolicy(func(p *config.Policy) { p.Action = config.ActionRecoverSpace })
@@ -40,7 +40,7 @@ func (f *fixture) raiseNoSpace(t *testing.T, cluster string) {
 	f.fireAlert(t, cluster, "1")
 }
 
-// wantOutcomesAfter advances the clock, and checks the outcomes of all runs so far.
+// wantOutcomesAfter advances the clock by d and checks the outcomes of all runs so far.
 func (f *fixture) wantOutcomesAfter(t *testing.T, d time.Duration, want ...remediate.Outcome) {
 	t.Helper()
 	advance(d)
@@ -49,6 +49,8 @@ func (f *fixture) wantOutcomesAfter(t *testing.T, d time.Duration, want ...remed
 	}
 }
 
+// TestApprovalEndsWithPolicy checks that an approved run is refused if its policy has changed since the
+// plan was made, and that the alert then gets a new run that awaits approval.
 func TestApprovalEndsWithPolicy(t *testing.T) {
 	withDispatcher(t, config.ModeApprove, 1, func(f *fixture) {
 		f.fireAlert(t, "a", "1")
@@ -62,8 +64,8 @@ func TestApprovalEndsWithPolicy(t *testing.T) {
 	})
 }
 
-// TestQueuedRunEndsWithPolicy checks that a queued run is refused when its policy changes, and that the alert
-// gets a new run with the new limits.
+// TestQueuedRunEndsWithPolicy checks that a queued run is refused when its policy changes and that the
+// alert then gets a new run under the new policy.
 func TestQueuedRunEndsWithPolicy(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Minute
@@ -76,7 +78,7 @@ func TestQueuedRunEndsWithPolicy(t *testing.T) {
 	})
 }
 
-// TestPreemption checks that a recovery stops the maintenance of its cluster after the current step.
+// TestPreemption checks that a recovery stops maintenance on the same cluster after the current step.
 func TestPreemption(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Minute
@@ -90,6 +92,8 @@ func TestPreemption(t *testing.T) {
 	})
 }
 
+// TestRecoveryIgnoresOtherClusters checks that a recovery does not wait for maintenance on another
+// cluster.
 func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Minute
@@ -100,7 +104,8 @@ func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 	})
 }
 
-// TestRescueWaitsForNobody checks that a rescue does not wait for its turn, and is only repeated for new data.
+// TestRescueWaitsForNobody checks that a rescue does not wait for other runs and is repeated only when
+// there is new data.
 func TestRescueWaitsForNobody(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Hour
@@ -126,6 +131,7 @@ func TestRescueWaitsForNobody(t *testing.T) {
 	})
 }
 
+// TestWaitingBlocksNobody checks that a run in a wait step does not hold up other runs on any cluster.
 func TestWaitingBlocksNobody(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.startManually(t, Request{
@@ -141,7 +147,8 @@ func TestWaitingBlocksNobody(t *testing.T) {
 	})
 }
 
-// TestReopen checks that while the alert is firing, a new alarm starts a run without another notification.
+// TestReopen checks that a new alarm starts a run without a new notification as long as the alert is
+// firing.
 func TestReopen(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.raiseNoSpace(t, "a")
@@ -156,6 +163,7 @@ func TestReopen(t *testing.T) {
 	})
 }
 
+// TestRecoveryIsRetried checks that a failed recovery is retried every outageRetryDelay, without backoff.
 func TestRecoveryIsRetried(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepErr = errors.New("timeout")
@@ -172,11 +180,13 @@ func TestLongRecoveryIsRetried(t *testing.T) {
 		f.stepDuration = time.Minute
 
 		f.raiseNoSpace(t, "a")
+		// This is long enough for two one-minute runs with outageRetryDelay between them.
 		f.wantOutcomesAfter(t, 145*time.Second, remediate.Failed, remediate.Failed)
 	})
 }
 
-// TestStalled checks that a recovery that cannot help is only repeated after the cluster has changed.
+// TestStalled checks that a recovery that could not free enough space is repeated only after the cluster
+// changes.
 func TestStalled(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepErr = errors.New("still full")
@@ -190,8 +200,8 @@ func TestStalled(t *testing.T) {
 	})
 }
 
-// TestManyAlerts checks that routine runs start gradually even if they hang, and that a recovery does not wait
-// for them.
+// TestManyAlerts checks that routine runs start gradually, that slow runs do not keep the others from
+// starting, and that a recovery does not wait for routine runs.
 func TestManyAlerts(t *testing.T) {
 	const routine = 40
 	withDispatcher(t, config.ModeEnforce, routine, func(f *fixture) {
@@ -223,7 +233,7 @@ func TestManyAlerts(t *testing.T) {
 		if err := f.State.Accept(append(alerts, state.Alert{Policy: "recover", Cluster: "a"})); err != nil {
 			t.Fatal(err)
 		}
-		advance(1500 * time.Millisecond)
+		advance(1500 * time.Millisecond) // past the dispatcher's first tick, but within startupPeriod
 		runs := f.State.Runs()
 		if len(runs) != 1+maxStarting || !runs[len(runs)-1].Outage() {
 			t.Errorf("%d runs have started, want the recovery and then %d others", len(runs), maxStarting)

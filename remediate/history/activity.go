@@ -8,17 +8,17 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// maxIdleRevisions is how much the revision may grow between two observations of a full cluster in which
-// no client is deleting keys. It is not 0, because expiring leases also add revisions.
+// maxIdleRevisions is how much a full cluster's revision may grow between two observations when no client
+// is deleting keys. It is not 0 because expiring leases also add revisions.
 const maxIdleRevisions = 20
 
 // activity is the part of the history that a recovery from NOSPACE needs.
 type activity struct {
 	latest       *etcd.Observation
-	lastWritable time.Time // last observation without the NOSPACE alarm
-	lastBusy     time.Time // last observation for which isBusy was true
+	lastWritable time.Time // time of the last observation without the NOSPACE alarm
+	lastBusy     time.Time // time of the last observation for which isBusy was true
 	term         uint64    // current raft term
-	termSince    time.Time // first observation of that term
+	termSince    time.Time // when that term was first observed
 }
 
 func (a *activity) add(o *etcd.Observation) {
@@ -36,8 +36,8 @@ func (a *activity) add(o *etcd.Observation) {
 	a.latest = o
 }
 
-// isBusy reports whether the cluster was compacted or defragmented, or many keys were deleted,
-// between two observations.
+// isBusy reports whether, between two observations, the cluster was compacted or defragmented or had many
+// keys deleted.
 func isBusy(before, now *etcd.Observation) bool {
 	for _, m := range now.Reachable() {
 		was, _ := before.Member(m.ID)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package history observes a cluster every few seconds and records what a single observation
-// cannot show: how long the cluster has been stable, and which revision was current at which time.
+// Package history observes a cluster every few seconds and records what a single observation cannot show:
+// how long the cluster has been stable and which revision was current at a given time.
 //
 // Both results are conservative. A cluster that has not been observed for a while does not count as
 // stable, and revision samples that may be wrong are dropped.
@@ -28,14 +28,15 @@ const (
 type Options struct {
 	// Cluster is the key under which the samples are stored.
 	Cluster string
-	// Observe observes the cluster once and returns within a few seconds. After a gap it is called
-	// with etcd.Processes, because the members' start times show whether the cluster was restored.
+	// Observe observes the cluster once and returns within a few seconds. After a gap in the observations,
+	// extra includes etcd.Processes because the members' start times show whether the cluster may have
+	// been restored.
 	Observe func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation
 	// Interval is the time between observations. The default is 5 seconds.
 	Interval time.Duration
 	// Store keeps the revision samples across restarts. It is optional.
 	Store SampleStore
-	// Log is optional.
+	// Log receives messages about cluster changes and dropped samples. It is optional.
 	Log *slog.Logger
 }
 
@@ -133,8 +134,8 @@ func (h *History) Stable() (since time.Time, last string) {
 	return h.stability.stable(now)
 }
 
-// Changed implements remediate.History. It returns an empty string for an unusable observation,
-// because other guards report the cause.
+// Changed implements remediate.History. It returns an empty string for an unusable observation because
+// other guards report what is wrong in that case.
 func (h *History) Changed(o *etcd.Observation) string {
 	v := newView(o)
 
@@ -147,8 +148,8 @@ func (h *History) Changed(o *etcd.Observation) string {
 	return h.stability.change(&v)
 }
 
-// ExpectLeader implements remediate.History. The expectation holds for one leader change, and expires
-// after a minute.
+// ExpectLeader implements remediate.History. The expectation covers one leader change and expires after a
+// minute.
 func (h *History) ExpectLeader(member uint64) {
 	now := h.clocks()
 
@@ -164,7 +165,7 @@ func (h *History) Maintain(member uint64) (done func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.stability.maintained[member] = nil
+	h.stability.maintained[member] = nil // no end time yet
 	return sync.OnceFunc(func() {
 		now := h.clocks()
 		h.mu.Lock()
@@ -206,12 +207,14 @@ type clocks struct {
 	uptime time.Duration
 }
 
-// jump returns how far the wall clock has jumped since an earlier reading.
+// jump returns how far the wall clock has moved relative to the monotonic clock since an earlier reading.
+// The result is negative if the wall clock was set back.
 func (c clocks) jump(before clocks) time.Duration {
-	return c.wall.Round(0).Sub(before.wall.Round(0)) - (c.uptime - before.uptime)
+	wallElapsed := c.wall.Round(0).Sub(before.wall.Round(0)) // Round(0) strips the monotonic reading
+	return wallElapsed - (c.uptime - before.uptime)
 }
 
-// since returns the time since an earlier reading, according to the clock that has advanced more.
+// since returns the time elapsed since an earlier reading, according to whichever clock advanced more.
 func (c clocks) since(before clocks) time.Duration {
 	return c.uptime - before.uptime + max(c.jump(before), 0)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// fixture is a cluster with the voters a (the leader), b and c, which have the IDs 1 to 3, and a History
-// whose clocks the test controls.
+// fixture is a fake cluster and a History whose clocks the test controls. The cluster's voters are a (the
+// leader), b, and c, with the IDs 1 through 3.
 type fixture struct {
 	*testing.T
 	history     *History
@@ -28,6 +28,7 @@ type fixture struct {
 
 var start = time.Date(2026, 11, 24, 3, 0, 0, 0, time.UTC)
 
+// newFixture returns a fixture whose store already contains the samples in kept.
 func newFixture(t *testing.T, kept ...Sample) *fixture {
 	t.Helper()
 	f := &fixture{T: t, now: clocks{wall: start}, observation: cluster(), store: &store{kept: kept}}
@@ -36,6 +37,7 @@ func newFixture(t *testing.T, kept ...Sample) *fixture {
 	return f
 }
 
+// cluster returns an observation of a healthy three-member cluster whose members started 90 minutes ago.
 func cluster() *etcd.Observation {
 	o := &etcd.Observation{ClusterID: 77}
 	for id := uint64(1); id <= 3; id++ {
@@ -73,7 +75,7 @@ func (f *fixture) observe(after time.Duration) {
 	f.history.add(newView(f.observation), f.now)
 }
 
-// observeFor observes the cluster at the default interval for a duration.
+// observeFor observes the cluster at the default interval until d has elapsed.
 func (f *fixture) observeFor(d time.Duration) {
 	for ; d > 0; d -= defaultInterval {
 		f.observe(defaultInterval)
@@ -87,7 +89,7 @@ func (f *fixture) updateStatus(change func(*etcd.Status)) {
 	}
 }
 
-// elect elects a leader in the next term.
+// elect makes the given member the leader in a new term.
 func (f *fixture) elect(id uint64) {
 	f.updateStatus(func(st *etcd.Status) {
 		st.Leader = id
@@ -101,7 +103,7 @@ func (f *fixture) stopMember(id uint64) {
 
 func (f *fixture) startMember(id uint64) { f.observation.Members[id-1].StatusErr = nil }
 
-// write adds revisions.
+// write simulates n writes, each of which adds one revision and one raft entry.
 func (f *fixture) write(n int64) {
 	f.updateStatus(func(st *etcd.Status) {
 		st.Revision += n
@@ -110,7 +112,8 @@ func (f *fixture) write(n int64) {
 	})
 }
 
-// wantStable checks how long the cluster has been stable. A negative duration expects it to be unstable.
+// wantStable checks that the cluster has been stable for exactly want or, if want is negative, that it is
+// not stable. It returns the description of the last change.
 func (f *fixture) wantStable(want time.Duration) (last string) {
 	f.Helper()
 	since, last := f.history.Stable()
@@ -125,14 +128,15 @@ func (f *fixture) wantStable(want time.Duration) (last string) {
 	return last
 }
 
-// store is a SampleStore in memory.
+// store is an in-memory SampleStore.
 type store struct{ kept []Sample }
 
 func (s *store) Samples(string) []Sample { return s.kept }
 
 func (s *store) PutSamples(_ string, all []Sample) { s.kept = all }
 
-// TestRun checks that a slow observation does not delay the next one, and that a canceled one is ignored.
+// TestRun checks that a slow observation does not shift the schedule and that a canceled observation is
+// ignored.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -144,7 +148,7 @@ func TestRun(t *testing.T) {
 			if extra == 0 { // ignore the additional observation after a gap
 				calls = append(calls, time.Since(start))
 			}
-			if len(calls) == 3 {
+			if len(calls) == 3 { // make the third observation slow
 				time.Sleep(4 * time.Second)
 			}
 			return cluster()
@@ -175,9 +179,9 @@ func TestRun(t *testing.T) {
 			t.Errorf("stable since %s (%s)", since, last)
 		}
 
-		time.Sleep(31 * time.Second)
+		time.Sleep(maxGap + time.Second)
 		if since, last := h.Stable(); !since.IsZero() {
-			t.Errorf("stable without an observation for 31 s: %s", last)
+			t.Errorf("stable without an observation for longer than maxGap: %s", last)
 		}
 	})
 }

@@ -11,19 +11,19 @@ import (
 const (
 	// maxJump is how far the wall clock may jump before the samples are dropped.
 	maxJump = time.Second
-	// minRestoreTime is a lower bound for the time that it takes to restore a cluster. A longer time
+	// minRestoreTime is a lower bound on how long it takes to restore a cluster. Any longer interval
 	// between two observations counts as a gap.
 	minRestoreTime = 10 * time.Second
-	// startTimeError is the uncertainty of a process start time. Linux computes it from the boot time,
-	// which it reports in whole seconds.
+	// startTimeError is the uncertainty in a process's start time. Linux derives the start time from the
+	// boot time, which it reports only in whole seconds.
 	startTimeError = 2 * time.Second
-	// statusSlack is how many raft entries a voter may apply while it assembles one Status response. The
-	// revision and the raft index in a response are not read atomically.
+	// statusSlack is how many raft entries a voter may apply while assembling one Status response. The
+	// slack is needed because the revision and the raft index in a response are not read atomically.
 	statusSlack = 10
 
 	// maxAge is how long samples are kept.
 	maxAge = 7 * 24 * time.Hour
-	// storeInterval is the time between two writes of the samples. If a restart loses the newest
+	// storeInterval is how often the samples are written to the store. If a restart loses the newest
 	// samples, keys look younger than they are, which is safe.
 	storeInterval = 30 * time.Second
 )
@@ -39,15 +39,15 @@ type Sample struct {
 
 // SampleStore keeps samples across restarts of this process.
 type SampleStore interface {
-	// Samples returns the samples of a cluster, oldest first.
+	// Samples returns a cluster's samples, oldest first.
 	Samples(cluster string) []Sample
-	// PutSamples replaces the samples of a cluster.
+	// PutSamples replaces a cluster's samples.
 	PutSamples(cluster string, samples []Sample)
 }
 
-// revisions tracks the age of revisions. A sample pairs the lowest revision that any voter reports
-// with the time after the last response. A key whose mod revision is at most the sample's revision was
-// therefore written before the sample's time. A lagging voter makes keys look younger, never older.
+// revisions tracks the age of revisions. Each sample pairs the lowest revision reported by any voter with
+// a time taken after the last voter responded. A key whose mod revision is at most the sample's revision
+// was therefore written before that time. A lagging voter makes keys look younger, never older.
 type revisions struct {
 	cluster string
 	store   SampleStore
@@ -55,7 +55,7 @@ type revisions struct {
 	// samples is sorted by time and by revision. Its elements are never modified.
 	samples    []Sample
 	lastStored clocks  // when the samples were last stored
-	start      *clocks // reference for detecting a jump of the wall clock
+	start      *clocks // baseline for detecting wall clock jumps
 
 	// These fields describe the last observation that had a revision.
 	lastSeen *clocks // nil until there is such an observation
@@ -63,14 +63,15 @@ type revisions struct {
 	leader   uint64 // reset to 0 by an observation without a revision
 }
 
-// hasRevision reports whether a quorum of voters has responded and agrees on the cluster.
+// hasRevision reports whether the view's revision can be trusted: a quorum of voters responded, and they
+// agree on the cluster and its leader.
 func (v *view) hasRevision() bool {
 	return v.problem == "" && v.quorum && v.leader != 0 && v.clusterID != 0 && v.minRevision > 0
 }
 
-// needsRestoreCheck reports whether the cluster may have been restored since the last observation, because
-// it was not observed continuously or has held an election. Only the members' start times can then
-// rule out a restore.
+// needsRestoreCheck reports whether the cluster may have been restored since the last observation, which
+// is the case after a gap in the observations or an election. Only the members' start times can then rule
+// out a restore.
 func (r *revisions) needsRestoreCheck(v *view, now clocks) bool {
 	unobserved := r.lastSeen == nil || now.since(*r.lastSeen) > minRestoreTime
 	elected := v.leader != r.leader || v.term != r.last.Term
@@ -98,8 +99,8 @@ func (r *revisions) add(v *view, now clocks) (dropReason string) {
 	return dropReason
 }
 
-// detectClockJump describes a jump of the wall clock, or returns an empty string if there was none. Each jump
-// is reported once.
+// detectClockJump returns a description of a wall clock jump, or "" if the clock has not jumped. Each jump
+// is reported only once.
 func (r *revisions) detectClockJump(now clocks) string {
 	if r.start == nil {
 		r.start = &now
@@ -114,8 +115,8 @@ func (r *revisions) detectClockJump(now clocks) string {
 	return fmt.Sprintf("the wall clock jumped by %s, or the machine was suspended", jump.Round(time.Millisecond))
 }
 
-// verifySamples returns why the samples may not apply to the observed cluster, or an empty string if they do.
-// For the first observation, it loads the stored samples first.
+// verifySamples returns the reason that the samples may not apply to the observed cluster, or "" if they
+// do apply. On the first observation, it loads the stored samples before checking them.
 func (r *revisions) verifySamples(v *view, now clocks) (reason string) {
 	gap := r.needsRestoreCheck(v, now)
 
@@ -131,13 +132,13 @@ func (r *revisions) verifySamples(v *view, now clocks) (reason string) {
 	return r.restoreEvidence(v, gap)
 }
 
-// dropSamples deletes all samples, including the stored ones.
+// dropSamples deletes all samples, both in memory and in the store.
 func (r *revisions) dropSamples(now clocks) {
 	r.samples = nil
 	r.persist(now)
 }
 
-// sample remembers the observation, and adds a sample if the revision has grown.
+// sample remembers the observation and adds a sample if the revision has grown.
 func (r *revisions) sample(v *view, now clocks) {
 	r.lastSeen = &now
 	r.leader = v.leader
@@ -168,15 +169,15 @@ func (r *revisions) persist(now clocks) {
 	r.lastStored = now
 }
 
-// restoreEvidence returns the evidence that the cluster may have been restored since the last observation, or
-// an empty string. A restored cluster may keep its IDs and have a higher revision, but its raft log
-// starts over, and every member runs in a new process.
+// restoreEvidence describes any evidence that the cluster was restored since the last observation, or
+// returns "" if there is none. A restored cluster may keep its IDs and have a higher revision, but its
+// raft log starts over and every member runs in a new process. gap is the result of needsRestoreCheck.
 func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	last := r.last
 	newRevisions := v.minRevision - last.Revision
 	newEntries := int64(v.index) - int64(last.Index)
 
-	// Each revision needs a raft entry. Allow another 5%, because a busy voter may exceed statusSlack.
+	// Each revision needs a raft entry. Allow an extra 5% because a busy voter may exceed statusSlack.
 	maxNewRevisions := newEntries + newEntries/20 + statusSlack
 	allVotersRestarted := !v.started.Add(startTimeError).Before(last.At)
 
@@ -201,7 +202,7 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	return ""
 }
 
-// load reads the samples of an earlier process. If they cannot be used, it returns the reason.
+// load reads the samples that an earlier process stored. If they cannot be used, it returns the reason.
 func (r *revisions) load(now clocks) (reason string) {
 	stored := r.store.Samples(r.cluster)
 	if len(stored) == 0 {
@@ -240,9 +241,9 @@ func consistent(samples []Sample) bool {
 	return true
 }
 
-// thin drops samples that are close to the previous one relative to their age, so that a week of
-// samples needs little memory. As a result, revisions look up to 2% younger, but never older. Of the
-// samples that are older than maxAge, only the newest is kept.
+// thin keeps a week of samples small by dropping each sample that follows its predecessor by less than 1%
+// of its own age. As a result, revisions look up to 2% younger than they are, but never older. Of the
+// samples older than maxAge, only the newest is kept.
 func thin(samples []Sample, now time.Time) []Sample {
 	now = now.Round(0) // strip the monotonic reading
 	firstRecent := sort.Search(len(samples), func(i int) bool { return now.Sub(samples[i].At) < maxAge })
@@ -259,8 +260,8 @@ func thin(samples []Sample, now time.Time) []Sample {
 	return kept
 }
 
-// valid reports whether the samples can be used. They cannot if the last observation is too old or the
-// wall clock has jumped.
+// valid reports whether the samples can be used, which requires a recent observation and no jump in the
+// wall clock.
 func (r *revisions) valid(now clocks) bool {
 	if r.lastSeen == nil {
 		return false
@@ -277,9 +278,9 @@ func (r *revisions) at(t time.Time, now clocks) (revision int64, ok bool) {
 		return 0, false
 	}
 
-	later := sort.Search(len(r.samples), func(i int) bool { return r.samples[i].At.After(t.Round(0)) })
-	if later == 0 {
+	firstLater := sort.Search(len(r.samples), func(i int) bool { return r.samples[i].At.After(t.Round(0)) })
+	if firstLater == 0 {
 		return 0, false
 	}
-	return r.samples[later-1].Revision, true
+	return r.samples[firstLater-1].Revision, true
 }

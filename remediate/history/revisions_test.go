@@ -12,14 +12,15 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// restart sets the process start time of all voters. The zero time means unknown.
+// restart sets every voter's process start time. The zero time means that the start time is unknown.
 func (f *fixture) restart(at time.Time) {
 	for i := range f.observation.Members {
 		f.observation.Members[i].Process.Started = at
 	}
 }
 
-// wantRevision checks the revision at a time in the past. A want of 0 expects it to be unknown.
+// wantRevision checks which revision was current the given duration ago. If want is 0, the revision must
+// be unknown.
 func (f *fixture) wantRevision(ago time.Duration, want int64) {
 	f.Helper()
 	if got, ok := f.history.RevisionAt(f.now.wall.Add(-ago)); got != want || ok != (want != 0) {
@@ -27,16 +28,20 @@ func (f *fixture) wantRevision(ago time.Duration, want int64) {
 	}
 }
 
-// wantDropped checks why samples were dropped. An empty want expects that none were.
+// wantDropped checks that samples were dropped for the given reason or, if want is empty, that none were
+// dropped.
 func (f *fixture) wantDropped(want string) {
 	f.Helper()
 	log := f.log.String()
 	dropped := strings.Contains(log, "samples dropped")
-	if dropped != (want != "") || !strings.Contains(log, want) {
+	wantDrop := want != ""
+	if dropped != wantDrop || !strings.Contains(log, want) {
 		f.Fatalf("want samples dropped for the reason %q, got this log:\n%s", want, log)
 	}
 }
 
+// TestRevisionAt checks that RevisionAt returns the newest revision sampled at or before a given time, and
+// that it returns nothing when the samples cannot be trusted.
 func TestRevisionAt(t *testing.T) {
 	f := newFixture(t)
 	f.observe(defaultInterval) // revision 1000
@@ -66,13 +71,13 @@ func TestRevisionAt(t *testing.T) {
 	f.now.wall = f.now.wall.Add(-time.Hour)
 
 	// They are also unusable if the cluster has not been observed for a while.
-	f.advance(31 * time.Second)
+	f.advance(maxGap + time.Second)
 	f.wantRevision(0, 0)
 	if _, _, ok := f.history.FirstSample(); ok {
 		t.Error("FirstSample succeeded without a recent observation")
 	}
 
-	// A voter that lags makes keys look younger, and one that is ahead never makes them older.
+	// A lagging voter makes keys look younger, but a voter that is ahead never makes them look older.
 	f = newFixture(t)
 	f.observation.Members[1].Status.Revision = 990
 	f.observation.Members[2].Status.Revision = 5000
@@ -83,7 +88,8 @@ func TestRevisionAt(t *testing.T) {
 	f.wantDropped("")
 }
 
-// TestNoSample checks that the revision is unknown without a quorum and a leader.
+// TestNoSample checks that an observation without a trustworthy revision neither adds a sample nor drops
+// the stored samples.
 func TestNoSample(t *testing.T) {
 	for name, change := range map[string]func(*fixture){
 		"no quorum": func(f *fixture) {
@@ -217,7 +223,7 @@ func TestDropped(t *testing.T) {
 	}
 }
 
-// TestRestart checks that stored samples are only used if they are consistent with the first observation.
+// TestRestart checks that stored samples are used only if they are consistent with the first observation.
 func TestRestart(t *testing.T) {
 	at := func(hoursAgo float64, revision int64) Sample {
 		return Sample{
@@ -267,14 +273,20 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestThin checks that a week of samples needs little memory, and makes revisions look at most 2% younger.
+// TestThin checks that thinning keeps a week of samples small and makes revisions look at most 2% younger.
 func TestThin(t *testing.T) {
+	const (
+		day         = 24 * time.Hour
+		sampleCount = int64(8 * day / defaultInterval) // one day more than maxAge
+		thinEvery   = 60                               // thinning after every sample would make the test slow
+	)
+
 	var kept []Sample
 	now := start
-	for i := int64(1); i <= 8*24*720; i++ {
+	for i := int64(1); i <= sampleCount; i++ {
 		now = now.Add(defaultInterval)
 		kept = append(kept, Sample{At: now, Revision: i})
-		if i%60 == 0 {
+		if i%thinEvery == 0 {
 			kept = thin(kept, now)
 		}
 	}
@@ -283,15 +295,15 @@ func TestThin(t *testing.T) {
 		t.Errorf("kept %d samples, want at most 1000", len(kept))
 	}
 
-	const day = 24 * time.Hour
 	for _, age := range []time.Duration{0, 10 * time.Minute, time.Hour, 7 * time.Hour, 3 * day, 7 * day} {
 		i := slices.IndexFunc(kept, func(s Sample) bool { return s.At.After(now.Add(-age)) })
 		if i < 0 {
 			i = len(kept)
 		}
+		maxLost := age/50 + defaultInterval // 2% of the age, plus one sampling interval
 		if i == 0 {
 			t.Errorf("no sample is %s old", age)
-		} else if lost := now.Add(-age).Sub(kept[i-1].At); lost > age/50+defaultInterval {
+		} else if lost := now.Add(-age).Sub(kept[i-1].At); lost > maxLost {
 			t.Errorf("the sample for an age of %s is %s older", age, lost)
 		}
 	}
@@ -307,12 +319,14 @@ func TestNeverTooYoung(t *testing.T) {
 		head := int64(1000)
 
 		for range 1000 {
+			// Let up to 3 seconds pass and write up to 50 revisions.
 			f.advance(time.Duration(random.IntN(3000)) * time.Millisecond)
 			for range random.IntN(50) {
 				head++
 				written[head] = f.now.wall
 			}
 
+			// One member is up to date, and the others lag by up to 200 revisions.
 			for i := range f.observation.Members {
 				st := &f.observation.Members[i].Status
 				st.Revision = max(st.Revision, head-random.Int64N(200))

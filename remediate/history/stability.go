@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// leaderMoveTime is how long this process expects a new leader after requesting a transfer.
+	// leaderMoveTime is how long a leader change counts as expected after this process requests a
+	// transfer.
 	leaderMoveTime = time.Minute
 	// recoveryTime is how long a member may stay unresponsive after maintenance.
 	recoveryTime = 30 * time.Second
@@ -19,13 +20,13 @@ const (
 
 // view is the part of an observation that the history needs.
 type view struct {
-	problem      string // why the observation cannot be used, if it cannot
+	problem      string // why the observation is unusable; empty if it is usable
 	clusterID    uint64
 	members      string            // fingerprint of the member list
 	names        map[uint64]string // by member ID
 	versions     map[uint64]string // by member ID, for the members that respond
 	unresponsive []uint64          // voters that do not respond
-	quorum       bool              // a majority of the voters responds
+	quorum       bool              // whether a majority of the voters responded
 
 	// The remaining fields summarize the voters that respond.
 	leader      uint64    // 0 if they disagree
@@ -79,7 +80,7 @@ func newView(o *etcd.Observation) view {
 	return v
 }
 
-// addVoter adds the status of a voter that has responded.
+// addVoter merges a responding voter's status into the view. first is true for the first such voter.
 func (v *view) addVoter(m etcd.MemberState, first bool) {
 	s := m.Status
 	if first {
@@ -99,7 +100,7 @@ func (v *view) addVoter(m etcd.MemberState, first bool) {
 	v.applied = min(v.applied, s.RaftAppliedIndex)
 
 	if m.ProcessErr == nil && !m.Process.Started.IsZero() {
-		started := m.Process.Started.Add(-m.Process.SkewMin)
+		started := m.Process.Started.Add(-m.Process.SkewMin) // convert to the local clock
 		if v.started.IsZero() || started.Before(v.started) {
 			v.started = started
 		}
@@ -116,11 +117,11 @@ type stability struct {
 
 	expectedLeader uint64 // the leader that this process has requested
 	expectedAt     clocks
-	maintained     map[uint64]*clocks // by member ID: when its maintenance finished; nil while in progress
+	maintained     map[uint64]*clocks // end of maintenance, by member ID; nil while in progress
 }
 
-// add compares an observation with the previous one. It returns a description of what has changed, or an
-// empty string if there is nothing new to report.
+// add compares an observation with the previous observation. It returns a description of what has changed,
+// or "" if there is nothing new to report.
 func (s *stability) add(v view, now clocks) (change string) {
 	if now.since(s.expectedAt) > leaderMoveTime {
 		s.expectedLeader = 0
@@ -129,13 +130,14 @@ func (s *stability) add(v view, now clocks) (change string) {
 		change = s.markUnstable(fmt.Sprintf("the cluster was not observed for %s", gap.Round(time.Second)), now)
 	}
 
-	unexpected := slices.IndexFunc(v.unresponsive, func(id uint64) bool { return !s.mayBeUnresponsive(id, now) })
+	shouldRespond := func(id uint64) bool { return !s.mayBeUnresponsive(id, now) }
+	firstMissing := slices.IndexFunc(v.unresponsive, shouldRespond)
 	noVoterResponded := v.maxRevision == 0 && len(v.unresponsive) > 0
 	switch {
 	case v.problem != "":
 		return s.markUnstable(v.problem, now)
-	case unexpected >= 0:
-		return s.markUnstable(v.names[v.unresponsive[unexpected]]+" did not respond", now)
+	case firstMissing >= 0:
+		return s.markUnstable(v.names[v.unresponsive[firstMissing]]+" did not respond", now)
 	case noVoterResponded && s.last != nil: // the only voter is being defragmented
 		s.lastSeen = now
 		return change
@@ -160,14 +162,14 @@ func (s *stability) add(v view, now clocks) (change string) {
 	return change
 }
 
-// remember makes v the view that the next observation is compared with.
+// remember stores v as the baseline for the next observation.
 func (s *stability) remember(v *view, now clocks) {
 	if s.last != nil {
 		if v.leader != s.last.leader || v.term != s.last.term {
 			s.expectedLeader = 0
 		}
 
-		// A member in maintenance does not report its version, so keep the last known one.
+		// A member under maintenance does not report its version, so keep its last known version.
 		for id, version := range s.last.versions {
 			if v.versions[id] == "" {
 				v.versions[id] = version
@@ -186,7 +188,7 @@ func (s *stability) restart(event string, now clocks) {
 	s.eventAt = now
 }
 
-// markUnstable marks the cluster as unstable. It returns the event, unless it has already been reported.
+// markUnstable marks the cluster as unstable. It returns event, or "" if event was already reported.
 func (s *stability) markUnstable(event string, now clocks) (change string) {
 	if s.stableSince != nil || s.event != event {
 		change = event
@@ -198,7 +200,8 @@ func (s *stability) markUnstable(event string, now clocks) (change string) {
 	return change
 }
 
-// mayBeUnresponsive reports whether a member is in maintenance, or has only just left it.
+// mayBeUnresponsive reports whether a member is under maintenance or finished maintenance within the last
+// recoveryTime.
 func (s *stability) mayBeUnresponsive(member uint64, now clocks) bool {
 	finished, ok := s.maintained[member]
 	if !ok {
@@ -207,7 +210,8 @@ func (s *stability) mayBeUnresponsive(member uint64, now clocks) bool {
 	return finished == nil || now.since(*finished) <= recoveryTime
 }
 
-// change describes how a view differs from the last one. It ignores an expected leader change.
+// change describes how v differs from the previous view, or returns "" if it does not. An expected leader
+// change does not count as a difference.
 func (s *stability) change(v *view) string {
 	was := s.last
 	switch {
@@ -234,14 +238,14 @@ func (s *stability) change(v *view) string {
 		return "the voters have no common leader"
 	case v.leader == was.leader:
 		return fmt.Sprintf("%s was reelected in term %d", v.names[v.leader], v.term)
-	case v.leader == s.expectedLeader && v.term > was.term:
+	case v.leader == s.expectedLeader && v.term > was.term: // the requested transfer has completed
 		return ""
 	default:
 		return fmt.Sprintf("the leader changed from %s to %s", v.names[was.leader], v.names[v.leader])
 	}
 }
 
-// stable returns the start of the current stable period and a description of the last change. The time is
+// stable returns the start of the current stable period and a description of the last change. The start is
 // zero if the cluster is not stable.
 func (s *stability) stable(now clocks) (since time.Time, last string) {
 	switch gap := now.since(s.lastSeen); {

@@ -11,11 +11,11 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// unstable is the argument of wantStable for a cluster that must not be stable.
+// unstable tells wantStable to expect an unstable cluster.
 const unstable = -1
 
-// TestStable checks that a change restarts the stable period, and that Changed describes it before the next
-// periodic observation.
+// TestStable checks that a change restarts the stable period and that Changed describes the change before
+// the next periodic observation. Each case is keyed by the expected description.
 func TestStable(t *testing.T) {
 	for want, change := range map[string]func(*fixture){
 		"":                                 func(f *fixture) { f.write(400) },
@@ -29,7 +29,9 @@ func TestStable(t *testing.T) {
 		f.observeFor(10 * time.Minute)
 
 		change(f)
-		if got := f.history.Changed(f.observation); !strings.HasPrefix(got, want) || (got == "") != (want == "") {
+		got := f.history.Changed(f.observation)
+		unexpectedChange := want == "" && got != ""
+		if unexpectedChange || !strings.HasPrefix(got, want) {
 			t.Errorf("changed: %q, want %q", got, want)
 		}
 
@@ -45,8 +47,8 @@ func TestStable(t *testing.T) {
 	}
 }
 
-// TestUnstable checks that the cluster is unstable during a problem, and that the stable period starts
-// afterward.
+// TestUnstable checks that the cluster is unstable while a problem persists and that a new stable period
+// begins once the problem is gone.
 func TestUnstable(t *testing.T) {
 	const noLeader = "the voters had no common leader"
 	for name, test := range map[string]struct {
@@ -100,14 +102,16 @@ func TestUnstable(t *testing.T) {
 		f.wantStable(0)
 	}
 
+	// An unresponsive learner does not make the cluster unstable.
 	f := newFixture(t)
 	f.observation.Members[2].Learner = true
-	f.stopMember(3) // learners do not vote
+	f.stopMember(3)
 	f.observeFor(time.Minute)
 	f.wantStable(time.Minute - defaultInterval)
 }
 
-// TestGap checks that a cluster is unstable after a gap in the observations, whichever clock shows the gap.
+// TestGap checks that a cluster is unstable after a gap in the observations, regardless of which clock
+// shows the gap.
 func TestGap(t *testing.T) {
 	for name, skipTime := range map[string]func(*fixture){
 		"both clocks advance": func(f *fixture) { f.advance(31 * time.Second) },
@@ -139,7 +143,7 @@ func TestExpectLeader(t *testing.T) {
 		change func(*fixture)
 		stable bool
 
-		// checkChanged requires that Changed reports nothing before the next periodic observation.
+		// checkChanged is true if Changed must report nothing before the next periodic observation.
 		checkChanged bool
 	}{
 		"expected leader is elected": {change: func(f *fixture) { f.elect(2) }, stable: true, checkChanged: true},
@@ -210,14 +214,16 @@ func TestExpectLeader(t *testing.T) {
 		}
 
 		f.observe(defaultInterval)
-		if since, last := f.history.Stable(); since.Equal(start.Add(defaultInterval)) != test.stable {
+		since, last := f.history.Stable()
+		stableThroughout := since.Equal(start.Add(defaultInterval)) // the time of the first observation
+		if stableThroughout != test.stable {
 			t.Errorf("%s: stable since %s (%s)", name, since, last)
 		}
 	}
 }
 
-// TestMaintain checks that a member may be unresponsive until 30 seconds after its maintenance, and that
-// maintenance does not hide other changes.
+// TestMaintain checks that a member may stay unresponsive for up to 30 seconds after its maintenance ends
+// and that maintenance does not hide other changes.
 func TestMaintain(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		f := newFixture(t)
@@ -230,7 +236,7 @@ func TestMaintain(t *testing.T) {
 
 		done()
 		f.observeFor(25 * time.Second)
-		f.wantStable(12*time.Minute + 20*time.Second)
+		f.wantStable(12*time.Minute + 20*time.Second) // ever since the first observation
 
 		f.observeFor(10 * time.Second)
 		if last := f.wantStable(unstable); !strings.HasPrefix(last, "a did not respond") {
@@ -238,6 +244,7 @@ func TestMaintain(t *testing.T) {
 		}
 	}
 
+	// Other changes are still reported while b is under maintenance.
 	for want, change := range map[string]func(*fixture){
 		"b changed from version":    func(f *fixture) { f.observation.Members[1].Status.Version = "3.6.17" },
 		"a was reelected":           func(f *fixture) { f.elect(1) },

@@ -12,9 +12,9 @@ import (
 const (
 	// AlertAge is how long an alert counts as firing without another notification.
 	AlertAge = 6 * time.Hour
-	// maxFiring bounds the alerts that are tracked per policy and cluster.
+	// maxFiring is the maximum number of Alertmanager alerts tracked per policy and cluster.
 	maxFiring = 100
-	// alertKeySeparator separates the policy from the cluster in the key of a stored alert.
+	// alertKeySeparator separates the policy from the cluster in a stored alert's key.
 	alertKeySeparator = "\x00"
 )
 
@@ -24,13 +24,13 @@ type Alert struct {
 	Policy  string `json:"policy"`
 	Cluster string `json:"cluster"`
 
-	// Name, Fingerprint and AcceptedAt describe the notification that made the alert pending.
+	// Name, Fingerprint, and AcceptedAt describe the notification that made the alert pending.
 	Name        string    `json:"name"`
 	Fingerprint string    `json:"fingerprint"`
 	AcceptedAt  time.Time `json:"accepted_at"`
 
-	// FiringSince is the time of the first notification. Unlike AcceptedAt, it is kept until all alerts
-	// are resolved.
+	// FiringSince is the time of the first notification. Unlike AcceptedAt, it does not change until all
+	// of the merged alerts have resolved.
 	FiringSince time.Time `json:"firing_since"`
 	// NotifiedAt is the time of the most recent notification.
 	NotifiedAt time.Time `json:"notified_at"`
@@ -44,7 +44,7 @@ type Alert struct {
 
 func (a Alert) key() []byte { return []byte(a.Policy + alertKeySeparator + a.Cluster) }
 
-// Accept stores alert notifications. An Alert is deleted when its last firing alert is resolved.
+// Accept stores alert notifications. An Alert is deleted once all of the alerts merged into it resolve.
 func (s *State) Accept(notifications []Alert) error {
 	now := s.now()
 	return s.write(func(tx *bbolt.Tx) error {
@@ -70,7 +70,7 @@ func (s *State) Accept(notifications []Alert) error {
 	})
 }
 
-// loadAlert returns the stored alert, or an empty one if there is none.
+// loadAlert returns the alert stored under key, or an empty, handled alert if the key does not exist.
 func loadAlert(tx *bbolt.Tx, key []byte, now time.Time) (*Alert, error) {
 	alert := &Alert{Handled: true, Firing: map[string]time.Time{}}
 	if tx.Bucket(alertsBucket).Get(key) != nil {
@@ -79,7 +79,7 @@ func loadAlert(tx *bbolt.Tx, key []byte, now time.Time) (*Alert, error) {
 		}
 	}
 
-	// Expire old entries, because the notification that resolved them may have been lost.
+	// Expire old entries because the notification that resolved them may have been lost.
 	maps.DeleteFunc(alert.Firing, func(_ string, at time.Time) bool { return now.Sub(at) >= AlertAge })
 	return alert, nil
 }
@@ -99,7 +99,7 @@ func (a *Alert) merge(n Alert, now time.Time) {
 		return
 	}
 
-	// If the alert is not pending, the notification replaces it. Only the record of what is firing is kept.
+	// If the alert is not pending, the notification replaces everything except Firing and FiringSince.
 	pending := !a.Handled && len(a.Firing) > 0
 	if !pending {
 		n.AcceptedAt = now
@@ -122,7 +122,7 @@ func (s *State) MarkHandled(a Alert) error {
 	return s.updateAlert(a, func(stored *Alert) { stored.Handled = true })
 }
 
-// Reopen makes a handled alert that is still firing pending again.
+// Reopen makes a handled alert pending again, provided that it is still firing.
 func (s *State) Reopen(a Alert) error {
 	return s.updateAlert(a, func(stored *Alert) {
 		stored.Handled = false
@@ -146,7 +146,7 @@ func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	})
 }
 
-// Alert returns the alert for a policy and a cluster, and reports whether it is firing.
+// Alert returns the alert for a policy and cluster and reports whether the alert is firing.
 func (s *State) Alert(policy, cluster string) (a Alert, firing bool) {
 	if s.db == nil {
 		return a, false

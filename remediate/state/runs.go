@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// maxRuns limits the stored runs. Runs that changed something are counted per policy and cluster.
-	// All other runs are counted together.
+	// maxRuns limits the number of stored runs. For runs that changed something, the limit applies
+	// separately to each policy and cluster. All other runs share a single limit.
 	maxRuns = 500
-	// maxSnapshots replaces maxRuns for snapshot runs. It is much higher, because an old snapshot file
-	// is only deleted if the run that wrote it is still stored.
+	// maxSnapshots replaces maxRuns for snapshot runs. It is much higher because an old snapshot file is
+	// deleted only if the run that wrote it is still stored.
 	maxSnapshots = 10_000
 )
 
@@ -28,7 +28,7 @@ func changedNothing(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
 
 // PutRun implements remediate.State. It stores a copy, so the caller may keep modifying the run.
 func (s *State) PutRun(run *remediate.Run) error {
-	// A read-only state keeps runs in memory, but rejects a run that is changing a cluster.
+	// A read-only state keeps runs in memory but rejects any run that is changing a cluster.
 	isChanging := run.Applied() && !run.Ended()
 	readOnly := s.db == nil && !s.inMemory
 	if readOnly && isChanging {
@@ -66,7 +66,7 @@ func (s *State) PutRun(run *remediate.Run) error {
 	return nil
 }
 
-// cloneRun returns a deep copy of the fields that are stored.
+// cloneRun returns a deep copy of a run's persistent fields.
 func cloneRun(run *remediate.Run) (*remediate.Run, error) {
 	data, err := json.Marshal(run)
 	if err != nil {
@@ -82,9 +82,9 @@ func cloneRun(run *remediate.Run) (*remediate.Run, error) {
 
 func newestFirst(a, b *remediate.Run) int { return strings.Compare(b.ID, a.ID) }
 
-// runsToEvict returns the IDs of the runs to delete when a finished run is stored. Only the oldest runs of
-// the same kind are deleted, so that a repeatedly refused alert does not push other runs out of the
-// history. Runs that changed something in the last 24 hours are kept, because the budget counts them.
+// runsToEvict returns the IDs of the runs to delete when a finished run is stored. It picks only the
+// oldest runs of the same kind so that a repeatedly refused alert does not push other runs out of the
+// history. Runs that changed something in the last 24 hours are kept because the budget counts them.
 func (s *State) runsToEvict(run *remediate.Run) (ids []string) {
 	if !run.Ended() {
 		return nil
@@ -118,14 +118,14 @@ func sameKind(a, b *remediate.Run) bool {
 	return a.Cluster == b.Cluster && a.Account() == b.Account()
 }
 
-// Runs returns all runs, newest first. They must not be modified.
+// Runs returns all runs, newest first. The caller must not modify them.
 func (s *State) Runs() []*remediate.Run {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return slices.Clone(s.runs)
 }
 
-// Run returns the run with the given ID, or nil if there is none. It must not be modified.
+// Run returns the run with the given ID, or nil if there is none. The caller must not modify the run.
 func (s *State) Run(id string) *remediate.Run {
 	for _, r := range s.Runs() {
 		if r.ID == id {
@@ -135,7 +135,7 @@ func (s *State) Run(id string) *remediate.Run {
 	return nil
 }
 
-// markInterrupted finishes the runs that were in progress when an earlier process stopped.
+// markInterrupted marks the runs that were in progress when an earlier process stopped as interrupted.
 func (s *State) markInterrupted() {
 	for _, r := range s.Runs() {
 		if r.Outcome != "" {
@@ -148,7 +148,8 @@ func (s *State) markInterrupted() {
 		run.Reason = "the remediator stopped during the run"
 		run.FinishedAt = lastRecordedTime(r)
 
-		// The steps can be modified in place, because Open has not returned yet.
+		// Modifying the steps in place is safe because Open has not returned, so nothing else can see
+		// them.
 		for _, step := range run.Steps {
 			if !step.StartedAt.IsZero() && step.FinishedAt.IsZero() {
 				step.Error = "interrupted"
@@ -163,7 +164,8 @@ func (s *State) markInterrupted() {
 	}
 }
 
-// lastRecordedTime returns the time of a run's most recent step, or when it was accepted if it has no steps.
+// lastRecordedTime returns the time when a run last started or finished a step, or the time when the run
+// was accepted if it has no steps.
 func lastRecordedTime(run *remediate.Run) time.Time {
 	times := []time.Time{run.AcceptedAt}
 	for _, step := range run.Steps {
@@ -172,8 +174,8 @@ func lastRecordedTime(run *remediate.Run) time.Time {
 	return slices.MaxFunc(times, time.Time.Compare)
 }
 
-// CorrectTimes replaces stored times that are in the future because the wall clock was set back.
-// Otherwise a cooldown would last until the clock has caught up.
+// CorrectTimes resets stored times that lie in the future to the current time. Such times appear when the
+// wall clock is set back, and they would prolong a cooldown until the clock caught up.
 func (s *State) CorrectTimes() {
 	now := s.now()
 	for _, r := range s.Runs() {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package state stores what etcd_remediator must remember across restarts: accepted alerts, runs,
-// whether it is paused, and revision samples. Everything is in one bbolt file, and a write is on disk
-// when its method returns.
+// Package state stores what etcd_remediator must remember across restarts: accepted alerts, runs, the
+// pause status, and revision samples. Everything is kept in one bbolt file, and every write reaches the
+// disk before the method that made it returns.
 package state
 
 import (
@@ -38,8 +38,8 @@ var errDamaged = errors.New("damaged file")
 
 const (
 	fileName = "state.db"
-	// damagedName is the name that an unreadable state file is given. Only dry runs are allowed
-	// while this file exists.
+	// damagedName is the name to which an unreadable state file is renamed. Only dry runs are allowed
+	// while a file with this name exists.
 	damagedName = "state.db.damaged"
 	lockTimeout = time.Second
 )
@@ -54,7 +54,7 @@ var (
 	metaKey = []byte("meta")
 )
 
-// meta holds the global state.
+// meta holds the state that is not specific to any cluster.
 type meta struct {
 	Since    time.Time `json:"since"`               // when the file was created
 	Paused   time.Time `json:"paused,omitzero"`     // zero if not paused
@@ -79,8 +79,9 @@ type State struct {
 	samples      map[string][]history.Sample // by cluster
 }
 
-// Open opens the state file in dir, creating it if necessary. The only error is ErrInUse. If the file
-// is damaged or not writable, Open succeeds, but only dry runs are allowed, and Err returns the reason.
+// Open opens the state file in dir, creating it if necessary. The only error it returns is ErrInUse. If
+// the file is damaged or not writable, Open still succeeds, but only dry runs are allowed and Err reports
+// why.
 func Open(dir string, log *slog.Logger) (*State, error) {
 	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
 
@@ -110,8 +111,8 @@ func InMemory(log *slog.Logger) *State {
 	return &State{log: log, now: time.Now, inMemory: true, samples: map[string][]history.Sample{}}
 }
 
-// Read returns a read-only copy of the state, for a dry run. It does not create the file or keep it
-// open, so that another process, possibly of another user, can open it at any time.
+// Read returns a read-only copy of the state for a dry run. It neither creates the file nor keeps it open,
+// so another process, possibly running as a different user, can open the file at any time.
 func Read(dir string, log *slog.Logger) *State {
 	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
 	s.meta.Since = s.now()
@@ -167,8 +168,8 @@ func (s *State) open() error {
 	return nil
 }
 
-// create creates the state file. The file has a temporary name until it is complete, so that a crash
-// does not leave a file that looks damaged.
+// create creates the state file. It builds the file under a temporary name so that a crash cannot leave
+// behind an incomplete file that looks damaged.
 func (s *State) create(dir fs.FileInfo) error {
 	tempPath := s.path(fmt.Sprintf(".new-%d.db", os.Getpid()))
 	_ = os.Remove(tempPath) // a crashed process may have had the same PID
@@ -205,8 +206,8 @@ func (s *State) create(dir fs.FileInfo) error {
 	return nil
 }
 
-// openFile opens a bbolt file. It returns ErrInUse if the file is locked, and errDamaged if its
-// content is invalid.
+// openFile opens a bbolt file. It returns ErrInUse if the file is locked and errDamaged if its contents
+// are invalid.
 func openFile(name string, o *bbolt.Options) (db *bbolt.DB, err error) {
 	defer catchDamage(&err)()
 
@@ -221,8 +222,8 @@ func openFile(name string, o *bbolt.Options) (db *bbolt.DB, err error) {
 	return db, err
 }
 
-// catchDamage returns a function to defer, which turns a panic in bbolt into errDamaged. bbolt panics on
-// an invalid page, and reading a page beyond the end of a truncated file causes a memory fault.
+// catchDamage returns a function that, when deferred, turns a panic or memory fault into errDamaged. bbolt
+// panics on an invalid page, and reading past the end of a truncated file causes a memory fault.
 func catchDamage(err *error) func() {
 	before := debug.SetPanicOnFault(true)
 	return func() {
@@ -233,7 +234,7 @@ func catchDamage(err *error) func() {
 	}
 }
 
-// load reads every record, so that any damage is found at startup.
+// load reads every record so that any damage is found at startup.
 func (s *State) load(db *bbolt.DB) (err error) {
 	defer catchDamage(&err)()
 
@@ -250,7 +251,7 @@ func (s *State) load(db *bbolt.DB) (err error) {
 		}
 		slices.SortFunc(s.runs, newestFirst)
 
-		// Alerts are not kept in memory, so they are only verified.
+		// Alerts are not kept in memory, so decode them only to check for damage.
 		if err := each(tx, alertsBucket, func(string, *Alert) {}); err != nil {
 			return err
 		}
@@ -269,7 +270,7 @@ func (s *State) Close() error {
 	return s.db.Close()
 }
 
-// Err returns the reason why only dry runs are allowed, or nil if the state is usable.
+// Err returns the reason that only dry runs are allowed, or nil if the state is usable.
 func (s *State) Err() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -284,8 +285,8 @@ func (s *State) Err() error {
 	return s.lastWriteErr
 }
 
-// write calls f in a write transaction, possibly more than once. Concurrent calls share a commit, so
-// that even a slow disk can store many alerts per second.
+// write calls f in a write transaction. Concurrent calls share a commit so that even a slow disk can store
+// many alerts per second. As with bbolt's Batch, f may be called more than once.
 func (s *State) write(f func(tx *bbolt.Tx) error) error {
 	if s.db == nil {
 		return s.readOnlyError()
@@ -323,7 +324,7 @@ func checksum(key, data []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(key), crc32.IEEETable, data)
 }
 
-// decode verifies the checksum of a record that put has written, and unmarshals its value.
+// decode verifies the checksum of a record written by put and unmarshals the record's value.
 func decode(key, stored []byte, into any) error {
 	intact := len(stored) >= crc32.Size && binary.BigEndian.Uint32(stored) == checksum(key, stored[crc32.Size:])
 	if !intact {
@@ -335,7 +336,7 @@ func decode(key, stored []byte, into any) error {
 	return nil
 }
 
-// get decodes the value of a key. A missing key counts as damage.
+// get decodes the value stored under key. A missing key counts as damage.
 func get(tx *bbolt.Tx, bucket, key []byte, into any) error {
 	b := tx.Bucket(bucket)
 	if b == nil {
@@ -373,7 +374,7 @@ func (s *State) Pause(by string) error {
 	})
 }
 
-// Resume ends the pause and closes all circuit breakers. The by argument identifies who requested it.
+// Resume ends the pause and closes all circuit breakers. The by argument identifies the requester.
 func (s *State) Resume(by string) error {
 	s.log.Warn("remediation resumed", "by", by)
 	return s.updateMeta(func(m *meta) {
@@ -383,6 +384,7 @@ func (s *State) Resume(by string) error {
 	})
 }
 
+// updateMeta applies change to the stored meta record and, if the write succeeds, to the copy in memory.
 func (s *State) updateMeta(change func(*meta)) error {
 	var updated meta
 	err := s.write(func(tx *bbolt.Tx) error {
@@ -442,8 +444,8 @@ func (s *State) Samples(cluster string) []history.Sample {
 	return s.samples[cluster]
 }
 
-// Retain deletes the alerts of clusters that are not in clusters, and the samples whose key is not in
-// sampleKeys. Runs are kept, so that removing and adding a cluster does not reset its budget.
+// Retain deletes the alerts for any cluster not listed in clusters and the samples for any key not listed
+// in sampleKeys. Runs are kept so that removing a cluster and adding it back does not reset its budget.
 func (s *State) Retain(clusters, sampleKeys []string) error {
 	if s.db == nil {
 		return nil
@@ -464,8 +466,9 @@ func (s *State) Retain(clusters, sampleKeys []string) error {
 	})
 }
 
-// retain deletes the keys that are not wanted.
+// retain deletes every key in bucket for which wanted returns false.
 func retain(bucket *bbolt.Bucket, wanted func(key string) bool) error {
+	// Collect the keys first because a bucket must not be modified during ForEach.
 	var unwanted []string
 	err := bucket.ForEach(func(key, _ []byte) error {
 		if !wanted(string(key)) {

@@ -19,6 +19,7 @@ import (
 
 var discard = slog.New(slog.DiscardHandler)
 
+// open opens the state in dir for the duration of the test, with fsync and batching delays disabled for speed.
 func open(t *testing.T, dir string) *State {
 	t.Helper()
 	s, err := Open(dir, discard)
@@ -34,6 +35,7 @@ func open(t *testing.T, dir string) *State {
 	return s
 }
 
+// reopen simulates a restart by closing s and opening its directory again.
 func reopen(t *testing.T, s *State) *State {
 	t.Helper()
 	if err := s.Close(); err != nil {
@@ -42,10 +44,11 @@ func reopen(t *testing.T, s *State) *State {
 	return open(t, s.dir)
 }
 
+// sequence numbers the runs that putRun creates so that their IDs sort in order of creation.
 var sequence int
 
-// putRun stores a run. Unless reclaimed is noSteps, the run has one defragmentation that was expected to
-// reclaim 100 bytes.
+// putRun stores a run with a single defragmentation step, which was expected to reclaim 100 bytes and
+// actually reclaimed the given number. If reclaimed is noSteps, the run has no steps.
 func putRun(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, reclaimed int64) *remediate.Run {
 	t.Helper()
 
@@ -58,7 +61,7 @@ func putRun(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, rec
 		FinishedAt: at,
 		Outcome:    outcome,
 	}
-	if reclaimed >= 0 {
+	if reclaimed != noSteps {
 		r.Steps = []*remediate.Step{{
 			Action:      remediate.StepDefrag,
 			StartedAt:   at,
@@ -78,7 +81,8 @@ func putRun(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, rec
 // noSteps makes putRun store a run without steps.
 const noSteps = -1
 
-// TestRefusalsKeepRuns checks that attempts that changed nothing do not push other runs out of the history.
+// TestRefusalsKeepRuns checks that refused runs do not push a run that changed the cluster out of the
+// history.
 func TestRefusalsKeepRuns(t *testing.T) {
 	s := open(t, t.TempDir())
 	now := time.Now()
@@ -93,13 +97,13 @@ func TestRefusalsKeepRuns(t *testing.T) {
 	}
 }
 
-// TestInterrupted checks that an unfinished run is marked as interrupted at the next start, and counts
-// toward the cooldown.
+// TestInterrupted checks that an unfinished run is marked as interrupted at the next startup and still
+// counts toward the cooldown.
 func TestInterrupted(t *testing.T) {
 	for _, action := range []string{remediate.StepDefrag, remediate.StepWait} {
 		s := open(t, t.TempDir())
 		at := time.Now().Add(-time.Hour)
-		r := putRun(t, s, at, "", 50)
+		r := putRun(t, s, at, "", 50) // no outcome, so still in progress
 		r.Steps = append(r.Steps, &remediate.Step{Action: action, StartedAt: at})
 		if err := s.PutRun(r); err != nil {
 			t.Fatal(err)
@@ -119,8 +123,8 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestSetBack checks that a cooldown restarts when the wall clock is set back, instead of lasting until the
-// clock has caught up.
+// TestSetBack checks that a cooldown restarts when the wall clock is set back instead of lasting until the
+// clock catches up.
 func TestSetBack(t *testing.T) {
 	s := open(t, t.TempDir())
 	putRun(t, s, time.Now().Add(365*24*time.Hour), remediate.Succeeded, 50)
@@ -134,6 +138,7 @@ func TestSetBack(t *testing.T) {
 		t.Errorf("run times are %s, want one between %s and %s", times, before, corrected)
 	}
 
+	// The state's creation time must be corrected as well.
 	s.now = func() time.Time { return corrected.Add(-time.Hour) }
 	s.CorrectTimes()
 	if since := s.Ledger().Since; since.After(s.now()) {
@@ -141,21 +146,23 @@ func TestSetBack(t *testing.T) {
 	}
 }
 
-// TestAlerts checks that the alerts of a policy and cluster are merged, and fire until the last is resolved.
+// TestAlerts checks that alerts for the same policy and cluster are merged into one Alert, which keeps
+// firing until the last of them resolves.
 func TestAlerts(t *testing.T) {
 	s := open(t, t.TempDir())
-	accept := func(fingerprint string, resolved bool) {
+	const firing, resolved = false, true
+	accept := func(fingerprint string, isResolved bool) {
 		t.Helper()
-		alert := Alert{Policy: "p", Cluster: "prod", Name: "A", Fingerprint: fingerprint, Resolved: resolved}
+		alert := Alert{Policy: "p", Cluster: "prod", Name: "A", Fingerprint: fingerprint, Resolved: isResolved}
 		if err := s.Accept([]Alert{alert}); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	accept("1", false)
-	accept("2", false)
-	accept("1", false)
-	accept("1", true)
+	accept("1", firing)
+	accept("2", firing)
+	accept("1", firing)
+	accept("1", resolved)
 
 	s = reopen(t, s)
 	all := s.Alerts()
@@ -167,15 +174,15 @@ func TestAlerts(t *testing.T) {
 		t.Errorf("after MarkHandled: error %v, alerts %+v", err, s.Alerts())
 	}
 
-	accept("2", false)
+	accept("2", firing)
 	if s.Alerts()[0].Handled {
 		t.Error("a new notification did not make the alert pending")
 	}
 
 	// Alert 2 expires without ever being resolved.
 	s.now = func() time.Time { return time.Now().Add(AlertAge) }
-	accept("3", false)
-	accept("3", true)
+	accept("3", firing)
+	accept("3", resolved)
 	if all := s.Alerts(); len(all) > 0 {
 		t.Errorf("want no alerts, got %+v", all)
 	}
@@ -209,9 +216,11 @@ func TestMeta(t *testing.T) {
 	}
 }
 
-// TestDamage checks that a damaged file can be opened, allows only dry runs, and still accepts alerts.
-// Removing the damaged file restores normal operation.
+// TestDamage checks that a damaged state file can be opened and that the state then accepts alerts but
+// allows only dry runs. It also checks that removing the damaged file restores normal operation.
 func TestDamage(t *testing.T) {
+	const pageSize = 4096
+
 	flipBitInID := func(data []byte, id string) []byte {
 		for at := bytes.Index(data, []byte(id)); at >= 0; {
 			data[at] ^= 1
@@ -220,7 +229,8 @@ func TestDamage(t *testing.T) {
 		return data
 	}
 	corruptDataPages := func(data []byte, _ string) []byte {
-		for i := 4096 * 2; i < len(data); i += 7 {
+		// Skip bbolt's two meta pages, and flip bits in every seventh byte after them.
+		for i := 2 * pageSize; i < len(data); i += 7 {
 			data[i] ^= 0x55
 		}
 		return data
@@ -236,7 +246,7 @@ func TestDamage(t *testing.T) {
 			damage:         func(data []byte, _ string) []byte { return data[:len(data)/3] },
 			readMaySucceed: true, // Read may not need any of the lost pages
 		},
-		"only one page":           {damage: func(data []byte, _ string) []byte { return data[:4096] }},
+		"only one page":           {damage: func(data []byte, _ string) []byte { return data[:pageSize] }},
 		"flipped bit in a run ID": {damage: flipBitInID},
 		"corrupted data pages":    {damage: corruptDataPages},
 	} {
@@ -260,6 +270,7 @@ func TestDamage(t *testing.T) {
 				t.Error("Read did not detect the damage")
 			}
 
+			// The damage must still be reported after a second restart.
 			for range 2 {
 				s = open(t, s.dir)
 				if err := s.Err(); err == nil || !strings.Contains(err.Error(), "damaged") {
@@ -281,14 +292,16 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestUnwritable checks that without a state file, alerts are rejected and attempts are kept in memory.
+// TestUnwritable checks that if the state file cannot be created, alerts are rejected and refused runs are
+// kept in memory.
 func TestUnwritable(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(dir, nil, 0o600); err != nil {
+	// No directory can be created inside a regular file.
+	file := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 
-	s := open(t, filepath.Join(dir, "state"))
+	s := open(t, filepath.Join(file, "state"))
 	if s.Err() == nil || s.Accept([]Alert{{Policy: "p"}}) == nil || s.Pause("ann") == nil {
 		t.Error("a write succeeded without a state file")
 	}
@@ -305,7 +318,7 @@ func TestUnwritable(t *testing.T) {
 	}
 }
 
-// TestSharedDirectory checks that a directory that other users can write to is rejected.
+// TestSharedDirectory checks that a state directory is rejected if other users can write to it.
 func TestSharedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o777); err != nil {
@@ -341,5 +354,5 @@ func TestRead(t *testing.T) {
 	if seen.Run(r.ID) == nil || seen.Err() != nil {
 		t.Errorf("Read found the run: %t; error: %v", seen.Run(r.ID) != nil, seen.Err())
 	}
-	reopen(t, s)
+	reopen(t, s) // fails if Read still holds the lock
 }

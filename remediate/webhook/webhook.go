@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package webhook parses Alertmanager notifications and matches their alerts with policies.
+// Package webhook parses Alertmanager notifications and matches their alerts against policies.
 //
 // An alert is only a hint. Its labels select among the configured policies and clusters, and its status
-// indicates whether it is firing. The rest of a notification has no influence on a run.
+// indicates whether it is firing. Nothing else in a notification affects a run.
 package webhook
 
 import (
@@ -19,8 +19,8 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// HeartbeatAlert is the name of an alert that always fires, to show that notifications are arriving.
-// It never starts a run, even if a policy matches it.
+// HeartbeatAlert is the name of an always-firing alert that shows that notifications are arriving. It
+// never starts a run, even if a policy matches it.
 const HeartbeatAlert = "EtcdRemediationHeartbeat"
 
 // UnknownCluster is the metric label value for alerts that match a policy but name no known cluster.
@@ -32,15 +32,15 @@ const (
 	Resolved = string(model.AlertResolved)
 )
 
-// Message is a webhook notification. Unknown fields are ignored, because Alertmanager may add some.
+// Message is a webhook notification. Unknown fields are ignored because Alertmanager may add new fields.
 type Message struct {
 	Version         string  `json:"version"`
 	Receiver        string  `json:"receiver"`
-	TruncatedAlerts uint64  `json:"truncatedAlerts"` // left out because of max_alerts
+	TruncatedAlerts uint64  `json:"truncatedAlerts"` // number of alerts omitted because of max_alerts
 	Alerts          []Alert `json:"alerts"`
 }
 
-// Alert is one alert of a notification.
+// Alert is a single alert in a notification.
 type Alert struct {
 	Status string         `json:"status"`
 	Labels model.LabelSet `json:"labels"`
@@ -49,8 +49,8 @@ type Alert struct {
 // Name returns the value of the alertname label.
 func (a Alert) Name() string { return string(a.Labels[model.AlertNameLabel]) }
 
-// Parse decodes and validates a notification. It accepts version 4 of the format, which is the only
-// one since Alertmanager 0.6.
+// Parse decodes and validates a notification. It accepts only version 4 of the format, which Alertmanager
+// has used since release 0.6.
 func Parse(body []byte) (m Message, err error) {
 	if err := json.Unmarshal(body, &m); err != nil {
 		return m, fmt.Errorf("invalid JSON: %.200s", err.Error())
@@ -80,17 +80,19 @@ func Parse(body []byte) (m Message, err error) {
 	return m, nil
 }
 
-// Router matches alerts with policies.
+// Router matches alerts against policies.
 type Router struct {
 	ClusterLabel string   // the alert label that names the cluster
 	Clusters     []string // names of the clusters in use
 	Policies     []config.Policy
 
-	// NeedsLabel requires ClusterLabel even if there is only one cluster, because more may be added.
+	// NeedsLabel requires alerts to carry ClusterLabel even if only one cluster is in use. It is set when
+	// more clusters may be added.
 	NeedsLabel bool
 	// Invalid lists the clusters that are configured but cannot be used.
 	Invalid []string
-	// Leaving maps removed clusters to the time until which their alerts are silently ignored.
+	// Leaving maps each removed cluster to the end of its grace period, during which its alerts are
+	// silently ignored.
 	Leaving map[string]time.Time
 }
 
@@ -117,7 +119,7 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 		case slices.Contains(r.Invalid, cluster):
 			problem = fmt.Sprintf("the configuration of cluster %s is invalid; see the status page", cluster)
 		case time.Now().Before(r.Leaving[cluster]):
-			// Alerts of a removed cluster keep arriving for a while.
+			// Alerts for a removed cluster keep arriving for a while, so don't report them as a problem.
 		case !slices.Contains(r.Clusters, cluster):
 			problem = fmt.Sprintf("the %s label is %.100q, but must be the name of a configured cluster; see alert_cluster_label",
 				r.ClusterLabel, cluster)

@@ -11,7 +11,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// TestParseReal parses a real notification from Alertmanager 0.31.1, and checks that the computed
+// TestParseReal parses a real notification from Alertmanager 0.31.1 and checks that the computed
 // fingerprints match Alertmanager's.
 func TestParseReal(t *testing.T) {
 	body, err := os.ReadFile("testdata/alertmanager-0.31.1.json")
@@ -46,7 +46,9 @@ func TestParseReal(t *testing.T) {
 	}
 }
 
+// TestParseErrors checks that each invalid notification yields a short, single-line error.
 func TestParseErrors(t *testing.T) {
+	const maxErrorLength = 300
 	alert := func(fields string) string { return `{"version":"4","alerts":[` + fields + `]}` }
 
 	for body, want := range map[string]string{
@@ -71,13 +73,16 @@ func TestParseErrors(t *testing.T) {
 			t.Errorf("%.100s: got error %v, want %s", body, err, want)
 			continue
 		}
-		if len(err.Error()) > 300 || strings.Contains(err.Error(), "\n") {
+		if len(err.Error()) > maxErrorLength || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%.100s: the error is not a single short line: %v", body, err)
 		}
 	}
 }
 
+// TestMatch checks which policies an alert's labels select and when the cluster label is reported as a problem.
 func TestMatch(t *testing.T) {
+	const fingerprintLength = 16 // 64 bits in hexadecimal
+
 	policy := func(name string, clusters []string, matchers ...string) config.Policy {
 		compiled, err := config.ParseMatchers(matchers)
 		if err != nil {
@@ -96,37 +101,68 @@ func TestMatch(t *testing.T) {
 	oneCluster := &Router{ClusterLabel: "cluster", Clusters: []string{"prod"}, Policies: policies}
 
 	for _, test := range []struct {
+		name    string
 		labels  string
 		router  *Router
-		matched string // policy/cluster
-		problem string
+		matched string // space-separated policy/cluster pairs
+		problem string // expected substring; empty if there is no problem
 	}{
 		{
+			name:    "one policy matches",
 			labels:  `{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod"}`,
 			router:  twoClusters,
 			matched: "full/prod",
 		},
 		{
+			name:    "two policies match",
 			labels:  `{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod","everything":"yes"}`,
 			router:  twoClusters,
 			matched: "full/prod all/prod",
 		},
-		{labels: `{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`, router: twoClusters},
-		{labels: `{"alertname":"XEtcdFragmented","cluster":"prod"}`, router: twoClusters},
-		{labels: `{"alertname":"EtcdFragmented","cluster":"dev"}`, router: twoClusters},
 		{
+			name:   "only one of two matchers matches",
+			labels: `{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`,
+			router: twoClusters,
+		},
+		{
+			name:   "alert name matches only in part",
+			labels: `{"alertname":"XEtcdFragmented","cluster":"prod"}`,
+			router: twoClusters,
+		},
+		{
+			name:   "policy does not allow the cluster",
+			labels: `{"alertname":"EtcdFragmented","cluster":"dev"}`,
+			router: twoClusters,
+		},
+		{
+			name:    "cluster label is a path",
 			labels:  `{"alertname":"EtcdFragmented","cluster":"../../x"}`,
 			router:  twoClusters,
 			problem: `the cluster label is "../../x"`,
 		},
-		{labels: `{"alertname":"EtcdFragmented"}`, router: twoClusters, problem: `the cluster label is ""`},
-		{labels: `{"alertname":"EtcdFragmented"}`, router: oneCluster, matched: "reclaim/prod"},
 		{
+			name:    "no cluster label with two clusters",
+			labels:  `{"alertname":"EtcdFragmented"}`,
+			router:  twoClusters,
+			problem: `the cluster label is ""`,
+		},
+		{
+			name:    "no cluster label with one cluster",
+			labels:  `{"alertname":"EtcdFragmented"}`,
+			router:  oneCluster,
+			matched: "reclaim/prod",
+		},
+		{
+			name:    "unknown cluster with one cluster",
 			labels:  `{"alertname":"EtcdFragmented","cluster":"other"}`,
 			router:  oneCluster,
 			problem: `the cluster label is "other"`,
 		},
-		{labels: `{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`, router: twoClusters},
+		{
+			name:   "heartbeat never matches",
+			labels: `{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`,
+			router: twoClusters,
+		},
 	} {
 		a := Alert{Status: Resolved}
 		if err := json.Unmarshal([]byte(test.labels), &a.Labels); err != nil {
@@ -137,16 +173,17 @@ func TestMatch(t *testing.T) {
 		var got []string
 		for _, m := range matched {
 			got = append(got, m.Policy+"/"+m.Cluster)
-			if m.Name != a.Name() || len(m.Fingerprint) != 16 || !m.Resolved {
-				t.Errorf("%s: the match does not describe the alert: %+v", test.labels, m)
+			if m.Name != a.Name() || len(m.Fingerprint) != fingerprintLength || !m.Resolved {
+				t.Errorf("%s: the match does not describe the alert: %+v", test.name, m)
 			}
 		}
 
 		if strings.Join(got, " ") != test.matched {
-			t.Errorf("%s: matched %v, want %s", test.labels, got, test.matched)
+			t.Errorf("%s: matched %v, want %s", test.name, got, test.matched)
 		}
-		if !strings.Contains(problem, test.problem) || (problem == "") != (test.problem == "") {
-			t.Errorf("%s: got problem %q, want %q", test.labels, problem, test.problem)
+		unexpectedProblem := test.problem == "" && problem != ""
+		if unexpectedProblem || !strings.Contains(problem, test.problem) {
+			t.Errorf("%s: got problem %q, want %q", test.name, problem, test.problem)
 		}
 	}
 }

@@ -43,6 +43,7 @@ func main() {
 	files, err := filepath.Glob(filepath.Join(dir, "linux_*", "*"))
 	must(err)
 
+	// Each program gets one index, which lists its images for all architectures.
 	indexes := map[string]v1.ImageIndex{}
 	for _, file := range files {
 		program := filepath.Base(file)
@@ -79,9 +80,9 @@ func buildImage(file, program, arch, version string, created time.Time) v1.Image
 
 	var content bytes.Buffer
 	archive := tar.NewWriter(&content)
-	add := func(name string, mode int64, text []byte) {
-		err := archive.WriteHeader(&tar.Header{Name: name, Mode: mode, Size: int64(len(text)), ModTime: created})
-		_, writeErr := archive.Write(text)
+	add := func(name string, mode int64, data []byte) {
+		err := archive.WriteHeader(&tar.Header{Name: name, Mode: mode, Size: int64(len(data)), ModTime: created})
+		_, writeErr := archive.Write(data)
 		must(errors.Join(err, writeErr))
 	}
 	add("bin/"+program, 0o755, binary)
@@ -100,7 +101,7 @@ func buildImage(file, program, arch, version string, created time.Time) v1.Image
 		Created:      v1.Time{Time: created},
 		RootFS:       v1.RootFS{Type: "layers"},
 		Config: v1.Config{
-			User:       "65532:65532",
+			User:       "65532:65532", // the conventional nonroot user and group
 			Entrypoint: []string{"/bin/" + program},
 			Env:        []string{"PATH=/bin"},
 			Labels: map[string]string{

@@ -27,6 +27,10 @@ const (
 	maxBodyBytes    = 1 << 20
 	defaultRunLimit = 100              // default number of runs that GET /api/v1/runs returns
 	writeTimeout    = 30 * time.Second // how long a client may take to read the response
+
+	// The client controls a request's method and path, so both are truncated in the log.
+	maxLoggedMethodLength = 20
+	maxLoggedPathLength   = 200
 )
 
 var (
@@ -36,8 +40,8 @@ var (
 	errReload       = errors.New("reload failed, keeping the previous configuration")
 )
 
-// handler serves the API, the status page and the metrics. If local is true, no token is required,
-// because requests come either from this process or over its private Unix socket.
+// handler serves the API, the status page, and the metrics. If local is true, no token is required because
+// requests come either from this process or over its private Unix socket.
 func (e *engine) handler(local bool) http.Handler {
 	mux := e.routes(local)
 
@@ -63,7 +67,7 @@ func (e *engine) handler(local bool) http.Handler {
 	})
 }
 
-// routes maps each path to its handler and to the authorization that it requires.
+// routes registers the handler for each path, wrapped in the authorization check that the path requires.
 func (e *engine) routes(local bool) *http.ServeMux {
 	protect := func(admin bool, next http.HandlerFunc) http.Handler {
 		if local {
@@ -108,8 +112,8 @@ func staticText(text string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { respond(w, text, nil) }
 }
 
-// startRun starts a manual run or a dry run. Requests over the network, for which local is false,
-// need an admin token and cannot override the policy.
+// startRun starts a manual run or a dry run. Requests over the network (local is false) need an admin
+// token and cannot override the policy.
 func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 	if !local && e.config.Load().Remediation.AdminTokenFile == "" {
 		return nil, errNoAdminToken
@@ -131,7 +135,7 @@ func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 
 	e.refresh() // the caller may have just edited the cluster's file
 
-	// A cluster with an invalid configuration is still usable if it has earlier, valid settings.
+	// A cluster whose configuration has become invalid keeps working with its last valid settings.
 	configErr := configError(e.config.Load(), request.Cluster)
 	if configErr != nil && e.findCluster(request.Cluster) == nil {
 		return nil, dispatch.UsageError(configErr.Error())
@@ -163,12 +167,12 @@ func (e *engine) resume(r *http.Request) (any, error) {
 	return "resumed", err
 }
 
-// reject responds with an error and logs the reason, because an operator who is investigating a
+// reject responds with an error. It also logs the reason because an operator who is investigating a
 // missing run may not have access to Alertmanager's logs.
 func (e *engine) reject(w http.ResponseWriter, r *http.Request, status int, reason string) {
 	e.requestLog.next().Warn("request rejected",
-		"method", display.Sanitize(r.Method, 20),
-		"path", display.Sanitize(r.URL.Path, 200),
+		"method", display.Sanitize(r.Method, maxLoggedMethodLength),
+		"path", display.Sanitize(r.URL.Path, maxLoggedPathLength),
 		"remote", r.RemoteAddr,
 		"status", status,
 		"reason", reason)
@@ -183,8 +187,8 @@ func isJSON(r *http.Request) bool {
 	return err == nil && mediaType == "application/json" && uncompressed
 }
 
-// respond writes an error response if err is not nil. Otherwise it writes value: strings as plain
-// text, and all other types as JSON.
+// respond writes an error response if err is not nil. Otherwise, it writes value as plain text if value is
+// a string, and as JSON if it is not.
 func respond(w http.ResponseWriter, value any, err error) {
 	if err != nil {
 		http.Error(w, err.Error(), statusOf(err))
@@ -263,7 +267,7 @@ func (e *engine) findRun(id string) (*remediate.Run, error) {
 }
 
 // receiveAlerts handles Alertmanager's webhook. It responds with 200 only after the matching alerts have
-// been written to disk. If they cannot be stored, it responds with 503 so that Alertmanager retries.
+// been written to disk. If the write fails, it responds with 503 so that Alertmanager retries.
 func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -315,8 +319,8 @@ func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, "accepted %d alerts\n", len(message.Alerts))
 }
 
-// matchAlerts returns one entry for each pair of an alert in the notification and a policy that matches
-// it. It also counts the alerts for the webhook_alerts_total metric.
+// matchAlerts matches the notification's alerts against the policies and returns one entry per matching
+// alert and policy. It also counts the alerts for the webhook_alerts_total metric.
 func (e *engine) matchAlerts(message webhook.Message) (matches []state.Alert, counts map[alertLabels]int) {
 	router := e.router.Load()
 	counts = map[alertLabels]int{}
@@ -332,7 +336,7 @@ func (e *engine) matchAlerts(message webhook.Message) (matches []state.Alert, co
 		labels := alertLabels{status: alert.Status, matched: result}
 		counts[labels]++
 
-		// Log only the first ignored alert, since the others usually have the same problem.
+		// Log only the first ignored alert of each status, since the others usually have the same problem.
 		if problem != "" && counts[labels] == 1 {
 			e.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
 		}

@@ -39,7 +39,7 @@ func TestCeiling(t *testing.T) {
 	}
 }
 
-// TestCallers checks which combinations of settings count as authenticating every caller.
+// TestCallers checks which combinations of settings require every caller to authenticate.
 func TestCallers(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
@@ -66,7 +66,7 @@ func TestCallers(t *testing.T) {
 		want        bool
 		wantErr     string
 	}{
-		{name: "nothing"},
+		{name: "no authentication"},
 		{name: "bearer token", bearerToken: "bearer", want: true},
 		{name: "basic auth", file: basic, want: true},
 		{name: "basic auth and bearer token", file: basic, bearerToken: "bearer", wantErr: "use either"},
@@ -96,26 +96,27 @@ func TestCallers(t *testing.T) {
 	}
 }
 
-// TestListeners checks where serve may listen without authentication.
+// TestListeners checks which addresses serve may listen on without authentication in each mode.
 func TestListeners(t *testing.T) {
 	cfg := &config.Config{Remediation: &config.Remediation{Policies: []config.Policy{{Name: "p"}}}}
 
 	tests := []struct {
+		name                 string
 		address              string
 		mode                 string
 		allowUnauthenticated bool
-		valid                bool
+		wantErr              bool
 	}{
-		{address: "127.0.0.1:10380", mode: "plan", valid: true},
-		{address: "localhost:10380", mode: "approve", valid: true},
-		{address: "[::1]:10380", mode: "plan", valid: true},
-		{address: ":10380", mode: "plan"},
-		{address: "0.0.0.0:10380", mode: "plan"},
-		{address: "10.0.0.1:10380", mode: "plan"},
-		{address: "vsock://:10380", mode: "plan"},
-		{address: "127.0.0.1:10380", mode: "enforce"},
-		{address: "127.0.0.1:10380", mode: "enforce", allowUnauthenticated: true, valid: true},
-		{address: ":10380", mode: "enforce", allowUnauthenticated: true, valid: true},
+		{name: "IPv4 loopback", address: "127.0.0.1:10380", mode: "plan"},
+		{name: "localhost", address: "localhost:10380", mode: "approve"},
+		{name: "IPv6 loopback", address: "[::1]:10380", mode: "plan"},
+		{name: "no host", address: ":10380", mode: "plan", wantErr: true},
+		{name: "wildcard address", address: "0.0.0.0:10380", mode: "plan", wantErr: true},
+		{name: "private address", address: "10.0.0.1:10380", mode: "plan", wantErr: true},
+		{name: "vsock", address: "vsock://:10380", mode: "plan", wantErr: true},
+		{name: "loopback in enforce mode", address: "127.0.0.1:10380", mode: "enforce", wantErr: true},
+		{name: "loopback explicitly allowed", address: "127.0.0.1:10380", mode: "enforce", allowUnauthenticated: true},
+		{name: "no host explicitly allowed", address: ":10380", mode: "enforce", allowUnauthenticated: true},
 	}
 	for _, test := range tests {
 		o := Options{
@@ -127,8 +128,8 @@ func TestListeners(t *testing.T) {
 				WebConfigFile:      new(""),
 			},
 		}
-		if err := checkServe(o, cfg); (err == nil) != test.valid {
-			t.Errorf("%+v: got error %v", test, err)
+		if err := checkServe(o, cfg); (err != nil) != test.wantErr {
+			t.Errorf("%s: got error %v, want an error: %t", test.name, err, test.wantErr)
 		}
 	}
 }
@@ -139,14 +140,14 @@ func TestPrint(t *testing.T) {
 	run := &remediate.Run{
 		ID:      "r",
 		Cluster: "prod",
-		Policy:  "p\x1b[31m",
+		Policy:  "p\x1b[31m", // ANSI color escape
 		Action:  "defrag",
 		Outcome: remediate.Succeeded,
 		Reason:  "all is\ndone",
 		Guards:  []remediate.Verdict{{Guard: "health", Verdict: remediate.VerdictAllow}},
 		Steps: []*remediate.Step{{
 			Action:      remediate.StepDefrag,
-			Member:      "m\u202e1",
+			Member:      "m\u202e1", // right-to-left override
 			Reason:      "because",
 			StartedAt:   start,
 			FinishedAt:  start.Add(90 * time.Second),
@@ -181,8 +182,8 @@ func TestProblems(t *testing.T) {
 			Runs: []*remediate.Run{
 				{ID: "3", Outcome: remediate.AwaitingApproval},
 				{ID: "2", Action: "defrag", Outcome: remediate.Succeeded},
-				{ID: "1", Action: "defrag", Outcome: remediate.Failed, Reason: "old"},
-				{ID: "0", Action: "compact", Outcome: remediate.Failed, Reason: "new"},
+				{ID: "1", Action: "defrag", Outcome: remediate.Failed, Reason: "old"},  // superseded by run 2
+				{ID: "0", Action: "compact", Outcome: remediate.Failed, Reason: "new"}, // not superseded
 			},
 		},
 	}

@@ -23,11 +23,11 @@ import (
 // minTokenBytes is the minimum length of a token. Shorter tokens could be guessed.
 const minTokenBytes = 16
 
-// maxCallerLength limits the description of a caller, who controls parts of it.
+// maxCallerLength caps the length of a caller's description, parts of which the caller controls.
 const maxCallerLength = 200
 
 // matchesTokenFile reports whether token equals the token stored in file. It returns false if the file
-// name is empty. The file is read on every call, so that tokens can be rotated without a reload.
+// name is empty. The file is read on every call so that tokens can be rotated without a reload.
 func matchesTokenFile(file, token string) (bool, error) {
 	if file == "" {
 		return false, nil
@@ -48,7 +48,7 @@ func matchesTokenFile(file, token string) (bool, error) {
 	return subtle.ConstantTimeCompare([]byte(token), []byte(want)) == 1, nil
 }
 
-// withAuthorization rejects the requests that authorize refuses, and passes the others to next.
+// withAuthorization returns a handler that passes authorized requests to next and rejects all others.
 func (e *engine) withAuthorization(admin bool, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if status, reason := e.authorize(r, admin); status != 0 {
@@ -70,8 +70,8 @@ func (e *engine) authorize(r *http.Request, admin bool) (status int, reason stri
 		return status, reason
 	}
 
-	// Only browsers send these headers. Rejecting them prevents cross-site request forgery, even in
-	// setups that have no authentication and rely on network restrictions.
+	// Only browsers send these headers. Rejecting POST requests that carry them prevents cross-site
+	// request forgery, even in setups that have no authentication and rely on network restrictions.
 	fromBrowser := r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != ""
 	if r.Method == http.MethodPost && fromBrowser {
 		return http.StatusForbidden, "POST requests from web browsers are not allowed"
@@ -113,8 +113,8 @@ func (e *engine) checkToken(r *http.Request, admin bool) (status int, reason str
 	return http.StatusUnauthorized, "invalid or missing bearer token"
 }
 
-// requestToken returns the bearer token of a request. Browsers only prompt for basic authentication, so
-// its password is also accepted as the token, with any user name.
+// requestToken returns the request's bearer token. Because browsers can prompt only for basic
+// authentication, a basic authentication password is also accepted as the token, with any user name.
 func requestToken(r *http.Request) string {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Bearer") {
@@ -133,7 +133,7 @@ func (e *engine) caller(r *http.Request) string {
 		return display.Sanitize(identity(r, user, cfg), maxCallerLength)
 	}
 
-	// A remote caller can claim any user name if there is no authentication or if tokens are used.
+	// The user name is unverified if authentication is disabled or uses tokens, so leave it out.
 	authenticated, _ := requiresAuthentication(*e.Web.WebConfigFile, cfg)
 	if !authenticated || usesTokens(cfg) {
 		user = ""
@@ -141,7 +141,7 @@ func (e *engine) caller(r *http.Request) string {
 	return display.Sanitize(identity(r, user, cfg)+" from "+host, maxCallerLength)
 }
 
-// identity describes the most specific credential of a request. An empty user is ignored.
+// identity describes the most specific credential in the request. It ignores user if user is empty.
 func identity(r *http.Request, user string, cfg *config.Remediation) string {
 	switch {
 	case r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
@@ -189,7 +189,7 @@ func checkServe(o Options, cfg *config.Config) error {
 	return nil
 }
 
-// isLoopback reports whether a listen address is only reachable from this host.
+// isLoopback reports whether a listen address is reachable only from this host.
 func isLoopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	if host == "localhost" {
@@ -200,8 +200,8 @@ func isLoopback(address string) bool {
 	return err == nil && ip.IsLoopback()
 }
 
-// requiresAuthentication reports whether every caller must present a client certificate, a password or
-// a bearer token. It returns an error if the settings are unsafe or conflict with each other.
+// requiresAuthentication reports whether every caller must present a client certificate, a password, or a
+// bearer token. It returns an error if the settings are unsafe or conflict with each other.
 func requiresAuthentication(webConfigFile string, cfg *config.Remediation) (bool, error) {
 	var web toolkit.Config
 	if webConfigFile != "" {

@@ -48,25 +48,25 @@ type cluster struct {
 }
 
 const (
-	// observeTimeout is the timeout for observing a cluster for its history or its status page.
+	// observeTimeout limits a single observation of a cluster for its history or its status page.
 	observeTimeout = 4 * time.Second
 
-	// electionTTL is how long the lease of a leader or a lock holder outlives its process.
+	// electionTTL is how long a leader's or lock holder's lease remains valid after its process dies.
 	electionTTL = 15 * time.Second
 
 	// campaignPollInterval is how often a replica checks whether it should campaign and whether it has won.
 	campaignPollInterval = 250 * time.Millisecond
 
-	// preflightInterval is the average time between two preflights of a cluster.
+	// preflightInterval is the average time between a cluster's preflights.
 	preflightInterval = time.Minute
 
-	// maxStaggerDelay is the longest time that one cluster's connection or preflight may delay the next
-	// cluster.
+	// maxStaggerDelay is the longest that connecting to one cluster, or running its preflight, may hold up
+	// the next cluster.
 	maxStaggerDelay = 250 * time.Millisecond
 )
 
-// replaceClusters switches to the clusters in cfg and returns those that the caller must close.
-// Clusters whose settings have not changed are kept, along with their history.
+// replaceClusters switches to the clusters in cfg. It returns the clusters that were removed or replaced,
+// which the caller must close. Clusters with unchanged settings are kept, along with their history.
 func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err error) {
 	old := e.currentClusters()
 	var next, created []*cluster
@@ -97,8 +97,8 @@ func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err er
 	return slices.DeleteFunc(old, func(c *cluster) bool { return slices.Contains(next, c) }), nil
 }
 
-// withoutExporterSettings clears the settings that only the exporter uses, so that a change to them
-// does not stop a run or reset stable_for.
+// withoutExporterSettings clears the settings that only the exporter uses so that changing them does not
+// stop a run or reset stable_for.
 func withoutExporterSettings(c config.Cluster) config.Cluster {
 	c.Labels = nil
 	c.ExporterPerMember = false
@@ -109,7 +109,7 @@ func withoutExporterSettings(c config.Cluster) config.Cluster {
 	return c
 }
 
-// newCluster creates the client, backup stores, history and election of a cluster. Nothing runs in the
+// newCluster creates a cluster's client, backup stores, history, and election. Nothing runs in the
 // background until watch is called.
 func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster, error) {
 	log := e.Logger.With("cluster", wanted.Name)
@@ -163,16 +163,17 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 	return c, nil
 }
 
-// addressHash identifies the etcd cluster that a configuration points to. It includes the TLS server
-// name, because a proxy may route by it.
+// addressHash returns a short hash that identifies the etcd cluster that c points to. The hash covers the
+// TLS server name as well as the endpoints because a proxy may route connections by that name.
 func addressHash(c config.Cluster) string {
 	endpoints := slices.Sorted(slices.Values(c.Endpoints))
 	sum := sha256.Sum256([]byte(fmt.Sprint(endpoints, c.TLS.ServerName)))
 	return hex.EncodeToString(sum[:8])
 }
 
-// sampleKey is the key of the cluster's revision samples in the state. It includes the address, so that
-// the samples are not reused if the name is later given to a different cluster, even across a restart.
+// sampleKey returns the key under which the state stores the cluster's revision samples. The key includes
+// the address hash so that a different cluster that later takes the same name does not inherit the
+// samples, even across a restart.
 func (c *cluster) sampleKey() string { return c.name + "@" + c.base.Address }
 
 // watch starts the goroutines that observe a cluster and, in the serve command, run its preflights and
@@ -202,7 +203,8 @@ func (e *engine) watch(ctx context.Context, c *cluster) {
 // repeatPreflights runs a cluster's preflight periodically and on request, until ctx is canceled.
 func (e *engine) repeatPreflights(ctx context.Context, c *cluster) {
 	for ctx.Err() == nil {
-		// Vary the interval by up to 25%, so that the clusters are not all checked at once.
+		// Vary the interval by up to 25% in either direction so that the clusters are not all checked at
+		// once.
 		delay := preflightInterval*3/4 + rand.N(preflightInterval/2)
 
 		select {
@@ -250,8 +252,8 @@ func (e *engine) campaign(ctx context.Context, c *cluster) {
 	}
 }
 
-// runElection campaigns until ctx is canceled or this process can no longer act on the cluster, and
-// then resigns. It polls, because reloads, pauses and leader changes are not signaled.
+// runElection campaigns until ctx is canceled or this process can no longer act on the cluster, and then
+// resigns. It has to poll because nothing notifies it of reloads, pauses, or leader changes.
 func (e *engine) runElection(ctx context.Context, c *cluster) {
 	electionCtx, resign := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -285,7 +287,7 @@ func (e *engine) canAct(c *cluster) bool {
 }
 
 // preflight checks the cluster's policies for refusals that will not clear on their own. It stores the
-// result and logs the refusals that are new.
+// result and logs any refusals that the previous preflight did not report.
 func (e *engine) preflight(ctx context.Context, c *cluster) {
 	refusals := e.dispatcher.Preflight(ctx, c.name)
 	if ctx.Err() != nil {
@@ -326,7 +328,7 @@ func (e *engine) currentClusters() []*cluster {
 	return slices.Clone(e.clusters)
 }
 
-// isLeader reports whether this process is the elected leader. It is always true without an election.
+// isLeader reports whether this process is the elected leader. It returns true if there is no election.
 func (c *cluster) isLeader() bool { return c.election == nil || c.election.Holds() }
 
 // findCluster returns the cluster with the given name, or nil if it is unknown or has been removed.
@@ -361,8 +363,8 @@ func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name st
 	return name, false, err
 }
 
-// lock takes the lock in etcd that keeps other processes from running on the named cluster. It returns
-// a nil lock and no error if the run may proceed without one. It implements dispatch.Options.Lock.
+// lock acquires the etcd lock that keeps other processes from starting runs on the named cluster. It
+// returns nil, nil if the run may proceed without a lock. It implements dispatch.Options.Lock.
 func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	election := e.config.Load().Remediation.Election
 	if !election.Enabled {
@@ -378,7 +380,8 @@ func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	switch {
 	case err == nil:
 		return lock, nil
-	case errors.Is(err, etcd.ErrNoSpace): // the lock needs a lease, which etcd does not grant under NOSPACE
+	case errors.Is(err, etcd.ErrNoSpace):
+		// The lock needs a lease, which etcd does not grant under NOSPACE, so proceed without the lock.
 		return nil, nil
 	case errors.Is(err, mutate.ErrLocked):
 		return nil, &remediate.Blocked{
@@ -400,8 +403,8 @@ func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	}
 }
 
-// awaitObservations waits briefly until every cluster has been observed once, so that a manual run is
-// not refused merely because the process has just started.
+// awaitObservations waits briefly for every cluster to be observed once so that a manual run is not
+// refused merely because the process has just started.
 func (e *engine) awaitObservations(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -411,11 +414,11 @@ func (e *engine) awaitObservations(ctx context.Context) {
 	}
 }
 
-// replicaName returns a name that is unique even among replicas on the same host.
+// replicaName returns the host name plus a random suffix, which distinguishes replicas on the same host.
 func replicaName() string {
 	host, _ := os.Hostname()
 	randomSuffix := cryptorand.Text()[:6]
-	return fmt.Sprintf("%.200s-%s", host, randomSuffix)
+	return fmt.Sprintf("%.200s-%s", host, randomSuffix) // truncates overly long host names
 }
 
 // guards returns all guards, configured according to r.
@@ -430,8 +433,8 @@ func (e *engine) guards(r *config.Remediation) ([]remediate.Guard, error) {
 	return guard.All(o), nil
 }
 
-// newPrometheusQuery returns a function that evaluates PromQL expressions. It treats a response with
-// warnings as an error, because the result may be incomplete.
+// newPrometheusQuery returns a function that evaluates PromQL expressions against the server at url. The
+// function treats a response with warnings as an error because the result may be incomplete.
 func newPrometheusQuery(url string) (guard.Query, error) {
 	// The client ignores proxy environment variables and does not follow redirects.
 	httpClient := &http.Client{

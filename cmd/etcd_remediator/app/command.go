@@ -37,7 +37,7 @@ const (
 )
 
 const (
-	// pollInterval is how often a command requests the state of its run.
+	// pollInterval is how often a command checks on its run.
 	pollInterval = 250 * time.Millisecond
 	// progressInterval is how often progress is printed if the output is not a terminal.
 	progressInterval = 30 * time.Second
@@ -45,18 +45,18 @@ const (
 	maxProgressLength = 78
 )
 
-// Command describes a plan, run or approve command.
+// Command describes a plan, run, or approve command.
 type Command struct {
 	dispatch.Request
 
-	// ConfigFile is the path of the configuration file. If it is empty, the cluster is found through
-	// Etcd, the environment and well-known files on this host.
+	// ConfigFile is the path to the configuration file. If it is empty, the cluster is discovered from the
+	// Etcd field, the environment, and well-known files on this host.
 	ConfigFile string
 	// Etcd holds the values of the --etcd.* flags.
 	Etcd config.Cluster
 	// Approve is the ID of the run to approve. It is empty for plan and run.
 	Approve string
-	// JSON selects the API's JSON format for the output, instead of text.
+	// JSON selects output in the API's JSON format instead of text.
 	JSON bool
 	// Confirm asks the operator a yes-or-no question. If it is nil, the run needs no confirmation.
 	Confirm func(question string) bool
@@ -68,7 +68,7 @@ type Command struct {
 	Logger *slog.Logger
 }
 
-// Run executes the command, prints its result and returns the exit status.
+// Run executes the command, prints its result, and returns the exit status.
 func (c Command) Run(ctx context.Context) int {
 	run, err := c.run(ctx)
 	if err != nil {
@@ -107,8 +107,9 @@ func errorExitStatus(err error) int {
 	}
 }
 
-// run sends the command to the API and returns the finished run. The result is a dry run if the
-// command is plan, or if the plan was refused or empty when it was about to be confirmed.
+// run sends the command to the API and returns the finished run. It returns a dry run instead if the
+// command is plan, or if the dry run that precedes the confirmation prompt is refused or has nothing to
+// do.
 func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	cfg, source, err := c.load()
 	if err != nil {
@@ -164,8 +165,8 @@ func (c Command) printCluster(cfg *config.Config, source string) {
 	}
 }
 
-// chooseCluster returns the name of the cluster for plan or run. It ignores configuration errors in
-// other clusters.
+// chooseCluster returns the cluster that plan or run should act on: the named cluster or, if name is
+// empty, the only one configured. It ignores configuration errors in other clusters.
 func chooseCluster(cfg *config.Config, name string) (string, error) {
 	if name == "" {
 		switch count := len(cfg.Clusters) + len(cfg.Failed); {
@@ -202,8 +203,8 @@ func (c Command) load() (cfg *config.Config, source string, err error) {
 	return cfg, source, nil
 }
 
-// confirm shows the plan and its risks, and asks for confirmation once. It returns the dry run and the
-// request to send, whose Confirmed field is nil if there is nothing to run.
+// confirm shows the plan and its risks and asks a single yes-or-no question. It returns the dry run and
+// the request to send. The request's Confirmed field is nil if there is nothing to run.
 func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispatch.Request, error) {
 	request := c.Request
 	run, err := api.dryRun(ctx, request)
@@ -254,8 +255,8 @@ func refusedForUnknownDisk(run *remediate.Run) bool {
 	})
 }
 
-// refusalsClearWithin reports whether a dry run was refused, but has a plan that is expected to be
-// allowed within maxWait.
+// refusalsClearWithin reports whether a refused dry run has a plan that the guards are expected to allow
+// within maxWait.
 func refusalsClearWithin(run *remediate.Run, maxWait time.Duration) bool {
 	if run.Outcome != remediate.Refused || run.Plan == nil {
 		return false
@@ -269,8 +270,8 @@ func includesSnapshot(plan *remediate.Plan) bool {
 	return slices.ContainsFunc(plan.Phases, func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot })
 }
 
-// connect returns a client for the serve process that uses the same state directory. If there is none,
-// it starts an engine in this process. The caller must call cleanup when it is done.
+// connect returns a client for the serve process that uses the same state directory. If no such process is
+// running, connect starts an engine in this process. The caller must call cleanup when done.
 func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, cleanup func(), err error) {
 	if c.ConfigFile != "" {
 		if api, cleanup, err := dialServe(ctx, cfg.Remediation.StateDir); err == nil {
@@ -316,7 +317,7 @@ func dialServe(ctx context.Context, stateDir string) (api client, cleanup func()
 	return client{transport}, transport.CloseIdleConnections, nil
 }
 
-// startEngine starts an engine without HTTP servers. The caller must call cleanup when it is done.
+// startEngine starts an engine without HTTP servers. The caller must call cleanup when done.
 func startEngine(
 	ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger,
 ) (e *engine, cleanup func(), err error) {
@@ -332,6 +333,7 @@ func startEngine(
 		}
 	}
 
+	// The engine ignores the cancellation of ctx so that follow can stop the run and report its outcome.
 	engineCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	e, err = newEngine(engineCtx, engineCtx, Options{Mode: config.ModeEnforce, Logger: log}, cfg, s)
 	cleanup = func() {
@@ -345,8 +347,8 @@ func startEngine(
 	return e, cleanup, nil
 }
 
-// Preflight connects to the clusters and checks their policies against the guards. It returns one line
-// for each refusal that will not clear on its own, and does not change anything.
+// Preflight connects to the clusters and checks their policies against the guards, without changing
+// anything. It returns one line for each refusal that will not clear on its own.
 func Preflight(ctx context.Context, cfg *config.Config, log *slog.Logger) (problems []string, err error) {
 	e, cleanup, err := startEngine(ctx, cfg, true, log)
 	if err != nil {
@@ -370,8 +372,8 @@ func Preflight(ctx context.Context, cfg *config.Config, log *slog.Logger) (probl
 	return problems, nil
 }
 
-// follow prints the progress of a run until it has finished. If ctx is canceled, it asks the run to
-// stop after its current step and keeps following it.
+// follow prints a run's progress until the run finishes. If ctx is canceled, follow asks the run to stop
+// after the current step and waits for it to do so.
 func (c Command) follow(ctx context.Context, api client, id string) (*remediate.Run, error) {
 	path := "/api/v1/runs/" + id
 	requestCtx := context.WithoutCancel(ctx)
@@ -400,7 +402,7 @@ func (c Command) follow(ctx context.Context, api client, id string) (*remediate.
 	}
 }
 
-// progressPrinter prints each warning and each step of a run once, as they appear.
+// progressPrinter prints a run's warnings and steps as they appear, without repeating any.
 type progressPrinter struct {
 	out      io.Writer
 	terminal bool
@@ -425,7 +427,8 @@ func (p *progressPrinter) update(run *remediate.Run) {
 func (p *progressPrinter) printNewSteps(steps []*remediate.Step) {
 	for _, s := range steps[p.printedResults:] {
 		subject := s.Action + " " + s.Member
-		if p.printedStarts == p.printedResults { // the start of this step has not been printed yet
+		startPrinted := p.printedStarts > p.printedResults
+		if !startPrinted {
 			p.print(subject, s.Reason)
 			p.printedStarts++
 		}
@@ -437,8 +440,8 @@ func (p *progressPrinter) printNewSteps(steps []*remediate.Step) {
 	}
 }
 
-// printProgress overwrites the progress line on a terminal. Otherwise it prints a new line every
-// progressInterval.
+// printProgress overwrites the progress line if the output is a terminal. Otherwise, it prints a new line
+// every progressInterval.
 func (p *progressPrinter) printProgress(run *remediate.Run) {
 	switch {
 	case run.Outcome != "": // the run has finished
@@ -458,7 +461,7 @@ func (p *progressPrinter) print(subject, text string) {
 	}
 }
 
-// eraseLine returns the escape sequence that erases the progress line on a terminal.
+// eraseLine returns the escape sequence that erases the progress line, or "" if out is not a terminal.
 func (p *progressPrinter) eraseLine() string {
 	if p.terminal {
 		return "\r\x1b[K"

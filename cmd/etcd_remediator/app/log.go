@@ -10,20 +10,20 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// limitedLog rate-limits log messages about requests, so that a client cannot flood the log.
+// limitedLog rate-limits log messages about requests so that a client cannot flood the log.
 type limitedLog struct {
 	log        *slog.Logger
 	limiter    *rate.Limiter
 	suppressed atomic.Int64
 }
 
-// newLimitedLog allows a burst of 20 messages, and then one message every 10 seconds.
+// newLimitedLog returns a limitedLog that allows a burst of 20 messages and then one every 10 seconds.
 func newLimitedLog(log *slog.Logger) *limitedLog {
 	return &limitedLog{log: log, limiter: rate.NewLimiter(rate.Every(10*time.Second), 20)}
 }
 
-// next returns the logger to use for one message. The logger discards the message if the limit has
-// been reached, and otherwise adds the number of messages suppressed since the previous one.
+// next returns the logger to use for a single message. If the rate limit has been reached, the logger
+// discards the message. Otherwise, it reports how many messages were suppressed since the last one logged.
 func (l *limitedLog) next() *slog.Logger {
 	if !l.limiter.Allow() {
 		l.suppressed.Add(1)

@@ -18,12 +18,12 @@ import (
 	"github.com/etcdops/etcdops/remediate/webhook"
 )
 
-// durationBuckets are in seconds. They cover everything from disarming an alarm (the fastest run) to
-// pruning events and waiting for a compaction (the slowest).
+// durationBuckets are the bucket boundaries for run durations, in seconds. They span everything from
+// disarming an alarm (the fastest run) to pruning events and waiting for a compaction (the slowest).
 var durationBuckets = []float64{1, 3, 10, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 14400}
 
-// metrics holds the remediator's counters, and computes its gauges from the engine's status on each
-// scrape. Every series that a policy can produce is initialized to 0.
+// metrics holds the remediator's counters and computes the gauges from the engine's status on each scrape.
+// Every series that a policy can produce is initialized to 0.
 type metrics struct {
 	engine   *engine
 	registry *prometheus.Registry
@@ -69,7 +69,7 @@ func newMetrics(e *engine) *metrics {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
 
-	// Initialize the webhook series to 0, so that rate() detects their first increase.
+	// Initialize the webhook series to 0 so that rate() detects their first increase.
 	m.truncatedAlerts.WithLabelValues()
 	for _, code := range []string{"200", "400", "401", "403", "404", "405", "413", "415", "503"} {
 		m.webhookRequests.WithLabelValues(code)
@@ -82,7 +82,7 @@ func newMetrics(e *engine) *metrics {
 	return m
 }
 
-// initSeries initializes the series that the policies can produce.
+// initSeries initializes every counter and histogram series that the policies can produce to 0.
 func (m *metrics) initSeries(clusters []string, policies []config.Policy, guards []string) {
 	for _, cluster := range clusters {
 		m.reclaimedBytes.WithLabelValues(cluster)
@@ -103,15 +103,15 @@ func (m *metrics) initSeries(clusters []string, policies []config.Policy, guards
 	}
 }
 
-// deleteSeries deletes the counters of a cluster that has been removed.
+// deleteSeries deletes a removed cluster's counter series.
 func (m *metrics) deleteSeries(cluster string) {
 	for _, counter := range []*prometheus.CounterVec{m.runs, m.refused, m.reclaimedBytes, m.prunedKeys} {
 		counter.DeletePartialMatch(prometheus.Labels{"cluster": cluster})
 	}
 }
 
-// recordRun counts a run that has an outcome. A run that is awaiting approval is counted a second
-// time when it reaches its final outcome.
+// recordRun updates the metrics when a run reaches an outcome. A run that needs approval is counted twice:
+// once as awaiting approval and again with its final outcome.
 func (m *metrics) recordRun(r *remediate.Run) {
 	if m.engine.findCluster(r.Cluster) == nil { // do not recreate the series of a removed cluster
 		return
@@ -203,8 +203,8 @@ func collectPolicies(ch chan<- prometheus.Metric, s status) {
 
 	guards := guardLabelValues()
 	for _, p := range s.Policies {
-		lasting := refusals[series{cluster: p.Cluster, policy: p.Name}]
-		ch <- defs.LastingRefusals.Sample(float64(lasting), p.Cluster, p.Name)
+		refusalCount := refusals[series{cluster: p.Cluster, policy: p.Name}]
+		ch <- defs.LastingRefusals.Sample(float64(refusalCount), p.Cluster, p.Name)
 		ch <- defs.BudgetRemaining.Sample(float64(p.Budget), p.Cluster, p.Name)
 		ch <- defs.BreakerOpen.Sample(metric.Bool(p.Breaker != ""), p.Cluster, p.Name)
 		ch <- defs.RecentRecoveries.Sample(float64(p.Recoveries), p.Cluster, p.Name)
@@ -224,11 +224,12 @@ func collectRunsInProgress(ch chan<- prometheus.Metric, s status) {
 	}
 
 	running := map[series]int{}
-	for _, p := range s.Policies {
+	for _, p := range s.Policies { // report 0 for idle actions instead of omitting the series
 		running[series{cluster: p.Cluster, action: p.Action}] = 0
 	}
 	for _, r := range s.Runs {
-		if r.Outcome == "" && !r.StartedAt.IsZero() {
+		inProgress := !r.StartedAt.IsZero() && r.Outcome == ""
+		if inProgress {
 			running[series{cluster: r.Cluster, action: r.Action}]++
 		}
 	}
@@ -238,7 +239,8 @@ func collectRunsInProgress(ch chan<- prometheus.Metric, s status) {
 	}
 }
 
-// collectLastRuns sends the time at which each policy last had each outcome, or 0 if it never did.
+// collectLastRuns sends, for each cluster, policy, and outcome, the time when the latest such run
+// finished, or 0 if there has been none.
 func collectLastRuns(ch chan<- prometheus.Metric, s status) {
 	type series struct {
 		cluster string
@@ -257,7 +259,7 @@ func collectLastRuns(ch chan<- prometheus.Metric, s status) {
 			last[series{cluster: p.Cluster, policy: p.Name, outcome: outcome}] = time.Unix(0, 0)
 		}
 	}
-	for _, r := range slices.Backward(s.Runs) { // oldest first, so that the newest run wins
+	for _, r := range slices.Backward(s.Runs) { // oldest first so that the newest run wins
 		if r.Outcome != "" && inUse[r.Cluster] {
 			last[series{cluster: r.Cluster, policy: r.Policy, outcome: r.Outcome}] = r.FinishedAt
 		}

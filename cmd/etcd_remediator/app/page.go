@@ -27,10 +27,12 @@ import (
 )
 
 const (
-	// maxShownRuns is the number of runs on the status page. Older runs are available through the API.
+	// maxShownRuns is how many runs the status page lists. Older runs are available through the API.
 	maxShownRuns = 50
 	// maxHeartbeatAge is how old the last heartbeat may be before it is reported as a problem.
 	maxHeartbeatAge = 30 * time.Minute
+	// maxProblemLength is the length to which a problem is truncated in the overview.
+	maxProblemLength = 200
 )
 
 // status is a point-in-time view of the remediator, for the status page and the metrics.
@@ -51,7 +53,7 @@ type status struct {
 type clusterStatus struct {
 	Name        string
 	ConfigErr   error // nil if the configuration is valid
-	InUse       bool  // true if it is being watched, possibly with its last valid settings
+	InUse       bool  // true if the cluster is being watched, possibly with its last valid settings
 	Observation *etcd.Observation
 	Refusals    *[]dispatch.Refusal // nil before the first preflight
 }
@@ -68,12 +70,13 @@ type policyStatus struct {
 	Recoveries    int    // number of recoveries from NOSPACE in the last hour
 }
 
-// alertStatus is a pending alert and the last attempt to handle it.
+// alertStatus pairs a pending alert with the last attempt to handle it.
 type alertStatus struct {
 	state.Alert
 	dispatch.Attempt
 }
 
+// status collects the current status of the process and all of its clusters.
 func (e *engine) status() status {
 	s := status{
 		Ledger:  e.state.Ledger(),
@@ -150,7 +153,8 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 	}
 }
 
-// policyLimits returns the part of a policy's status that follows from its past runs on a cluster.
+// policyLimits returns a policy's status on a cluster with only the fields that depend on past runs filled
+// in: the budget, cooldown, circuit breaker, and recovery count.
 func (s status) policyLimits(p config.Policy, cluster string) policyStatus {
 	runsInLastDay := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
 	policy := policyStatus{
@@ -186,7 +190,7 @@ func filter[T any](all []T, keep func(T) bool) (kept []T) {
 	return kept
 }
 
-// problems describes what is wrong with the cluster itself and which policies would be refused on it.
+// problems describes what is wrong with the cluster and which policies would be refused on it.
 func (c clusterStatus) problems() (problems []string) {
 	if !c.InUse {
 		return []string{
@@ -247,10 +251,10 @@ func (c clusterStatus) hasLostQuorum() bool {
 	return c.Observation.AnyUp() && c.Observation.HasQuorum().Status == etcd.False
 }
 
-// Problems describes everything that needs the attention of an operator.
+// Problems describes everything that needs an operator's attention.
 func (s status) Problems() []string { return slices.Concat(s.ProcessProblems(), s.clusterProblems()) }
 
-// ProcessProblems describes the problems of this process, which affect all clusters.
+// ProcessProblems describes the problems with this process, which affect all clusters.
 func (s status) ProcessProblems() (problems []string) {
 	if s.Fault != nil {
 		problems = append(problems, "Only dry runs are allowed: "+s.Fault.Error())
@@ -265,7 +269,7 @@ func (s status) ProcessProblems() (problems []string) {
 	return problems
 }
 
-// clusterProblems describes the problems of the clusters and of their alerts, policies and runs.
+// clusterProblems describes the problems with the clusters and their alerts, policies, and runs.
 func (s status) clusterProblems() (problems []string) {
 	for _, c := range s.Clusters {
 		problems = append(problems, c.problems()...)
@@ -290,8 +294,8 @@ func (s status) clusterProblems() (problems []string) {
 	return append(problems, s.runProblems()...)
 }
 
-// runProblems describes the runs that are awaiting approval, and the failed runs that have not been
-// followed by another finished run of the same kind.
+// runProblems describes the runs that are awaiting approval and the runs that failed or were interrupted.
+// A failure is left out once a later run with the same cluster, policy, and action has finished.
 func (s status) runProblems() (problems []string) {
 	type runKind struct {
 		cluster string
@@ -324,7 +328,7 @@ func (s status) runProblems() (problems []string) {
 // RecentRuns returns the runs that the page lists.
 func (s status) RecentRuns() []*remediate.Run { return s.Runs[:min(len(s.Runs), maxShownRuns)] }
 
-// condition summarizes the state of a cluster. The values are ordered from worst to best.
+// condition summarizes a cluster's state. The values are ordered from worst to best.
 type condition int
 
 const (
@@ -349,7 +353,7 @@ func (c condition) String() string {
 	}[c]
 }
 
-// condition returns the worst condition that applies to a cluster with the given number of problems.
+// condition returns the worst condition that applies to the cluster, which has problemCount problems.
 func (c clusterStatus) condition(problemCount int) condition {
 	switch {
 	case c.Observation.NoSpace(), c.Observation.HasAlarm(etcd.AlarmCorrupt):
@@ -362,7 +366,7 @@ func (c clusterStatus) condition(problemCount int) condition {
 		return misconfigured
 	case problemCount == 0:
 		return healthy
-	case problemCount == 1 && !c.isChecked(): // the only problem is that it has not been checked yet
+	case problemCount == 1 && !c.isChecked(): // the only problem is the pending first check
 		return unchecked
 	default:
 		return needsAttention
@@ -399,7 +403,7 @@ type overview struct {
 	Counts map[condition]int
 }
 
-// clusterPage is the data for the page of one cluster.
+// clusterPage is the data for a single cluster's page.
 type clusterPage struct {
 	status
 	Name      string
@@ -414,7 +418,7 @@ func (s status) overview() overview {
 		problems := r.clusterProblems()
 		r.Condition = c.condition(len(problems))
 		if len(problems) > 0 {
-			r.FirstProblem = display.Sanitize(problems[0], 200)
+			r.FirstProblem = display.Sanitize(problems[0], maxProblemLength)
 			r.MoreProblems = len(problems) - 1
 		}
 
@@ -443,8 +447,8 @@ var pageTemplate = template.Must(template.New("status").Funcs(template.FuncMap{
 	},
 }).Parse(pageHTML))
 
-// page serves the status page of the cluster named in the query. Without a name, it serves the overview,
-// unless only one cluster is configured.
+// page serves the status page for the cluster named in the query. If the query names no cluster, it serves
+// the only cluster's page or, if there isn't exactly one cluster, the overview.
 func (e *engine) page(w http.ResponseWriter, r *http.Request) {
 	s := e.status()
 	name := r.URL.Query().Get("cluster")
@@ -471,8 +475,8 @@ func (e *engine) page(w http.ResponseWriter, r *http.Request) {
 	e.render(w, "cluster", page)
 }
 
-// render responds with the named template. The output is buffered, so that an error cannot result in
-// a partial page.
+// render responds with the named template. It buffers the output so that an error cannot leave the client
+// with a partial page.
 func (e *engine) render(w http.ResponseWriter, name string, data any) {
 	var page bytes.Buffer
 	if err := pageTemplate.ExecuteTemplate(&page, name, data); err != nil {

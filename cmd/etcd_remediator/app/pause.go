@@ -12,8 +12,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// SetPaused pauses or resumes the serve process that is running on this host with configFile. It works
-// even if the settings of a cluster are invalid. It returns a one-line result that names the host.
+// SetPaused pauses or resumes the serve process that is running on this host with configFile, and returns
+// a one-line confirmation that names the host. It works even if a cluster's settings are invalid.
 func SetPaused(ctx context.Context, configFile string, paused bool) (string, error) {
 	stateDir, err := config.StateDir(configFile)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// guardsPerLine is the number of guard names after which the list of allowing guards wraps.
+// guardsPerLine is how many names are printed per line in the list of guards that allow a run.
 const guardsPerLine = 9
 
 // printRun prints a dry run or a finished run.
@@ -28,7 +28,7 @@ func printRun(w io.Writer, run *remediate.Run) {
 	fmt.Fprintf(w, "\n%s: %s\n", run.Outcome, display.Printable(run.Reason))
 }
 
-// printPlan prints what a run may do and the guards' verdicts on it.
+// printPlan prints a run's plan, its steps, and the guards' verdicts.
 func printPlan(w io.Writer, run *remediate.Run) {
 	policy := "the action's defaults"
 	if run.Policy != "" {
@@ -51,7 +51,7 @@ func printPlan(w io.Writer, run *remediate.Run) {
 	printGuards(w, run)
 }
 
-// printSteps prints the steps of a run, except for tentative steps, which may turn out to be unnecessary.
+// printSteps prints a run's steps. It omits tentative steps, which may turn out to be unnecessary.
 func printSteps(w io.Writer, run *remediate.Run) {
 	steps := slices.DeleteFunc(slices.Clone(run.Steps), func(s *remediate.Step) bool { return s.Tentative })
 	if len(steps) == 0 {
@@ -71,7 +71,7 @@ func printSteps(w io.Writer, run *remediate.Run) {
 	_ = table.Flush()
 }
 
-// printGuards prints the verdict of each guard. Guards that refuse for the same reason share a line.
+// printGuards prints each guard's verdict. Guards that refuse for the same reason share a line.
 func printGuards(w io.Writer, run *remediate.Run) {
 	if len(run.Guards) == 0 {
 		return

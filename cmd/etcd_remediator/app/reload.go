@@ -17,7 +17,7 @@ import (
 	"github.com/etcdops/etcdops/remediate/webhook"
 )
 
-// removalGracePeriod is how long Alertmanager may keep sending alerts for a cluster after its removal.
+// removalGracePeriod is how long Alertmanager may keep sending alerts for a cluster that was removed.
 const removalGracePeriod = 30 * time.Minute
 
 // Check loads and validates a configuration file. Unlike Serve, it returns an error even if only one
@@ -30,8 +30,8 @@ func Check(file string) (*config.Config, error) {
 	return cfg, cfg.Err()
 }
 
-// load loads and validates the configuration. An error that affects a single cluster is reported in
-// Config.Failed instead of being returned, unless that is the only cluster.
+// load loads and validates the configuration. An error in one cluster's settings is reported in
+// Config.Failed instead of being returned, unless no other cluster is configured.
 func load(file string, loader *config.Loader) (*config.Config, error) {
 	cfg, err := loader.Load()
 	if err != nil {
@@ -75,7 +75,7 @@ func checkStores(c config.Cluster) error {
 	return err
 }
 
-// configError returns the error in a cluster's configuration, or nil if it is valid.
+// configError returns the error in a cluster's configuration, or nil if the configuration is valid.
 func configError(cfg *config.Config, cluster string) error {
 	for _, f := range cfg.Failed {
 		if f.Name == cluster {
@@ -85,14 +85,14 @@ func configError(cfg *config.Config, cluster string) error {
 	return nil
 }
 
-// reload loads and applies the configuration, and returns a message for the caller. If the new
-// configuration is invalid, the previous one stays in effect.
+// reload loads and applies the configuration and returns a message for the caller. If the new
+// configuration is invalid, the previous configuration stays in effect.
 func (e *engine) reload() (text string, err error) {
 	e.reloadMu.Lock()
 	defer e.reloadMu.Unlock()
 
-	// The loader remembers the last file that it loaded. Use a copy, so that the next refresh does not
-	// apply a file that the loader accepts but the checks below reject.
+	// The loader remembers the last file that it loaded. Work on a copy so that the next refresh does not
+	// apply a file that the loader accepted but the later checks rejected.
 	loader := e.loader
 	cfg, err := loadForServe(e.Options, &loader)
 	if err != nil {
@@ -125,7 +125,7 @@ func (e *engine) reload() (text string, err error) {
 	return text, nil
 }
 
-// reloadFailed logs the reason for a failed reload and wraps it in errReload.
+// reloadFailed logs err and returns it wrapped in errReload.
 func (e *engine) reloadFailed(err error) error {
 	e.Logger.Error("reload failed", "err", err)
 	return fmt.Errorf("%w: %w", errReload, err)
@@ -152,8 +152,8 @@ func (e *engine) refresh() {
 	}
 }
 
-// revertStaticSettings resets the settings that cannot change without a restart to their current
-// values. It returns the names of the settings that differed.
+// revertStaticSettings undoes the changes in next to settings that require a restart. It returns the names
+// of the settings that it reverted.
 func (e *engine) revertStaticSettings(next *config.Remediation) (fields []string) {
 	current := e.config.Load().Remediation
 	if current.StateDir != next.StateDir {
@@ -172,7 +172,7 @@ func (e *engine) revertStaticSettings(next *config.Remediation) (fields []string
 	return fields
 }
 
-// apply puts a configuration into effect. Clusters whose settings have not changed are not affected.
+// apply puts a configuration into effect. It does not disturb clusters whose settings are unchanged.
 func (e *engine) apply(cfg *config.Config) error {
 	policies := limitModes(cfg.Remediation.Policies, e.Mode)
 	guards, err := e.guards(cfg.Remediation)
@@ -218,7 +218,7 @@ func (e *engine) apply(cfg *config.Config) error {
 	return nil
 }
 
-// retire closes a cluster that was removed or replaced. Its last run must have finished.
+// retire closes a cluster that was removed or replaced. The cluster's last run must have finished.
 func (e *engine) retire(c *cluster) {
 	c.close()
 
@@ -255,7 +255,8 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 	return r
 }
 
-// startGracePeriods records in r until when alerts for removed clusters are still expected.
+// startGracePeriods fills r.Leaving with the time at which each removed cluster's grace period ends. It
+// carries over the grace periods in previous that have not yet expired.
 func startGracePeriods(r, previous *webhook.Router) {
 	now := time.Now()
 	maps.Copy(r.Leaving, previous.Leaving)
@@ -269,22 +270,23 @@ func startGracePeriods(r, previous *webhook.Router) {
 	})
 }
 
-// logChanges compares cfg with the old configuration, and logs added and removed clusters and new
-// problems. At startup, old is nil.
+// logChanges logs how cfg differs from old: new problems, and clusters that were added, fixed, or removed.
+// At startup, old is nil.
 func (e *engine) logChanges(old, cfg *config.Config) {
 	if old == nil {
-		old = &config.Config{Clusters: cfg.Clusters} // log all problems, but no cluster as added
+		old = &config.Config{Clusters: cfg.Clusters} // log every problem, but don't log the clusters as added
 	}
 	e.logNewProblems(old, cfg)
 	e.logClusterChanges(old, cfg)
 }
 
-// hasCluster reports whether cfg has usable settings for a cluster, which may be its last valid ones.
+// hasCluster reports whether cfg has usable settings for a cluster. If the cluster's configuration is
+// invalid, its last valid settings count as usable.
 func hasCluster(cfg *config.Config, name string) bool {
 	return slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Name == name })
 }
 
-// logNewProblems logs the warnings and errors that cfg has and old did not.
+// logNewProblems logs the warnings and errors that appear in cfg but not in old.
 func (e *engine) logNewProblems(old, cfg *config.Config) {
 	for _, warning := range cfg.Warnings {
 		if !slices.Contains(old.Warnings, warning) {
@@ -302,7 +304,7 @@ func (e *engine) logNewProblems(old, cfg *config.Config) {
 	}
 }
 
-// logClusterChanges logs the clusters that were added, fixed or removed between old and cfg.
+// logClusterChanges logs the clusters that were added, fixed, or removed between old and cfg.
 func (e *engine) logClusterChanges(old, cfg *config.Config) {
 	for _, c := range cfg.Clusters {
 		wasFixed := configError(old, c.Name) != nil && configError(cfg, c.Name) == nil

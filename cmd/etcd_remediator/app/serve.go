@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package app implements the commands of etcd_remediator. The serve command provides an HTTP API.
-// The other commands call that API, either in a running serve process or in their own.
+// Package app implements the commands of etcd_remediator. The serve command provides an HTTP API, which
+// the other commands call, either in a running serve process or in-process.
 package app
 
 import (
@@ -33,8 +33,8 @@ import (
 // Options holds the flags of the serve command.
 type Options struct {
 	ConfigFile string
-	// Mode is the most permissive mode that any policy may use. In plan mode, the process does not
-	// take part in elections either, because they write to etcd.
+	// Mode is the most permissive mode that any policy may use. In plan mode, the process also stays out
+	// of elections because campaigning writes to etcd.
 	Mode                 string
 	AllowUnauthenticated bool
 	Web                  *toolkit.FlagConfig
@@ -59,11 +59,12 @@ func IsUsageError(err error) bool {
 	return ok
 }
 
-// engine connects the state, the dispatcher and the clusters. Both serve and the manual commands use it.
+// engine ties together the state, the dispatcher, and the clusters. It is used by both serve and the
+// manual commands.
 type engine struct {
 	Options
 
-	// runCtx is canceled on SIGTERM, which stops runs after their current step. watchCtx outlives it,
+	// runCtx is canceled on SIGTERM, which stops runs after their current step. watchCtx outlives runCtx
 	// because the clusters must be observed until those steps have finished.
 	runCtx   context.Context //nolint:containedctx // HTTP handlers start runs that outlive the request
 	watchCtx context.Context //nolint:containedctx // a reload starts watching new clusters
@@ -86,7 +87,7 @@ type engine struct {
 }
 
 // newEngine applies cfg and starts watching its clusters. The caller must close the engine even if
-// there is an error.
+// newEngine returns an error.
 func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, s *state.State) (*engine, error) {
 	e := &engine{
 		Options:     o,
@@ -173,8 +174,8 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	return e.serve(stopRuns, reload) //nolint:contextcheck // the engine holds the contexts
 }
 
-// limitModes returns a copy of policies in which no mode is more permissive than limit. A policy
-// without a mode is set to limit.
+// limitModes returns a copy of policies in which no mode is more permissive than limit. Policies without a
+// mode get limit as their mode.
 func limitModes(policies []config.Policy, limit string) []config.Policy {
 	limited := slices.Clone(policies)
 	for i, p := range limited {
@@ -193,7 +194,7 @@ func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 	addServer := func(server *http.Server, listen func() error) {
 		group.Add(listen, func(error) {
 			stopRuns()
-			e.dispatcher.Wait() // keep serving, so that clients can follow runs to the end
+			e.dispatcher.Wait() // keep serving so that clients can follow runs to the end
 
 			ctx, cancel := context.WithTimeout(e.watchCtx, shutdownTimeout)
 			defer cancel()
@@ -250,7 +251,7 @@ func (e *engine) watchConfig(reload <-chan os.Signal) {
 }
 
 func (e *engine) newServer(local bool) *http.Server {
-	// Most of these errors are failed TLS handshakes, for example from port scanners.
+	// Log at debug level because most server errors are failed TLS handshakes, such as from port scanners.
 	errorLog := slog.NewLogLogger(e.Logger.Handler(), slog.LevelDebug)
 
 	return &http.Server{
@@ -273,7 +274,8 @@ func (e *engine) listenSocket() (net.Listener, error) {
 	}
 
 	// Other users may have access to the directory. On Linux, the socket file inherits the mode of the
-	// unbound socket. Setting that mode keeps other users from connecting between Listen and Chmod.
+	// unbound socket, so setting the mode before binding keeps those users from connecting between Listen
+	// and Chmod.
 	makePrivate := func(_, _ string, conn syscall.RawConn) error {
 		return conn.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/jba/templatecheck"
 )
 
-// TestPageTemplates checks that every field and method that the templates use exists. The compiler
-// cannot check that, and the other tests do not reach every branch.
+// TestPageTemplates checks that the templates refer only to fields and methods that exist. The compiler
+// cannot check templates, and the other tests do not reach every branch in them.
 func TestPageTemplates(t *testing.T) {
 	pages := map[string]any{
 		"overview": status{}.overview(),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package metrics defines the metrics of etcd_remediator. It is separate from the code that sets
-// their values, so that the documentation generator links nothing that can modify etcd.
+// Package metrics defines the metrics of etcd_remediator. The definitions are kept apart from the code
+// that sets the values so that the documentation generator does not link any code that can modify etcd.
 package metrics
 
 import "github.com/etcdops/etcdops/internal/metric"
@@ -135,7 +135,7 @@ var (
 	)
 )
 
-// All returns all metrics, in the order in which they are documented.
+// All returns every metric, in the order in which the documentation lists them.
 func All() []*metric.Definition {
 	return []*metric.Definition{
 		Runs,

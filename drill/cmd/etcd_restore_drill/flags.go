@@ -43,7 +43,7 @@ const (
 	copyCommand  = "copy"
 )
 
-// kmsProvider matches a KMS provider in an EncryptionConfiguration, written in YAML or JSON.
+// kmsProvider matches a KMS provider in an EncryptionConfiguration written in either YAML or JSON.
 var kmsProvider = regexp.MustCompile(`\bkms"?\s*:`) //nolint:gochecknoglobals // never modified
 
 // flags holds the parsed command line.
@@ -72,10 +72,10 @@ type flags struct {
 	copyTo string           // argument of the copy command
 }
 
-// settings combines the flags and the configuration file.
+// settings holds the drill's settings, derived from the flags and the configuration file.
 type settings struct {
 	options    drill.Options
-	resultFile string // empty if no result is to be written
+	resultFile string // empty if the result should not be written
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
@@ -105,7 +105,7 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	return f
 }
 
-// addDrillFlags declares the flags that select what to restore, and where.
+// addDrillFlags declares the flags that select what to restore and where to restore it.
 func (f *flags) addDrillFlags() {
 	f.app.Flag("config.file", "Path to the etcd_exporter configuration file that defines the backup store.").
 		PlaceHolder("FILE").StringVar(&f.configFile)
@@ -174,7 +174,8 @@ func (f *flags) parse(args []string) (settings, error) {
 	return f.newSettings(store, cli.NewLogger(f.stderr, f.logLevel, f.logFormat))
 }
 
-// validate checks the combination of flags. If --kube-apiserver is set, it also calls prepareAPIServer.
+// validate rejects missing or conflicting flags. If --kube-apiserver is set, it also calls
+// prepareAPIServer.
 func (f *flags) validate() error {
 	usesConfig := f.configFile != "" || f.cluster != "" || f.store != ""
 	needsAPIServer := f.command == getCommand || f.encryptionFile != "" || len(f.apiServer.Flags) > 0
@@ -196,8 +197,8 @@ func (f *flags) validate() error {
 	return nil
 }
 
-// prepareAPIServer checks that kube-apiserver can be started, and adds the encryption configuration to
-// its flags.
+// prepareAPIServer checks that the kube-apiserver binary runs and adds the encryption configuration to the
+// API server's flags.
 func (f *flags) prepareAPIServer() error {
 	cmd := exec.Command(f.apiServer.Binary, "--version") //nolint:gosec,noctx // chosen by the user; exits immediately
 	if err := cmd.Run(); err != nil {
@@ -251,7 +252,8 @@ func (f *flags) newSettings(b config.Backup, log *slog.Logger) (settings, error)
 	return s, nil
 }
 
-// checkWritable returns an error if the result file could not be written, so that the drill fails early.
+// checkWritable checks that the result file's directory is writable so that a drill that could not record
+// its result fails before doing any work.
 func checkWritable(name string) error {
 	if name == "" {
 		return nil
@@ -264,8 +266,8 @@ func checkWritable(name string) error {
 	return nil
 }
 
-// absolutePath returns a flag value that stores an absolute path, because the child process runs in
-// a different working directory.
+// absolutePath returns a flag value that converts its argument to an absolute path. A relative path would
+// not work in the child process, which runs in a different working directory.
 func absolutePath(into *string) cli.Value {
 	return func(text string) (err error) {
 		*into, err = filepath.Abs(text)
@@ -284,7 +286,7 @@ func (f *flags) selectStore() (config.Backup, error) {
 		return config.Backup{}, err
 	}
 
-	// Ignore errors in the files of other clusters.
+	// Ignore configuration errors in clusters that --cluster does not select.
 	cfg.Failed = slices.DeleteFunc(cfg.Failed, func(failed config.Failure) bool {
 		return !selects(f.cluster, failed.Name)
 	})
@@ -322,5 +324,5 @@ func singleFileStore(snapshot string) (config.Backup, error) {
 	return config.Backup{Path: path}, nil
 }
 
-// selects reports whether the value of a flag selects a name. An empty value selects every name.
+// selects reports whether a flag's value selects name. An empty value selects every name.
 func selects(flagValue, name string) bool { return flagValue == "" || flagValue == name }

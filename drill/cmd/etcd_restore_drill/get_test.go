@@ -40,7 +40,7 @@ type lostObject struct {
 	metadata   string // JSON without the outer braces
 	fields     string // JSON without the outer braces
 	want       string // text that the recreated object must contain
-	wantNot    string // text that it must not contain
+	wantNot    string // text that the recreated object must not contain
 }
 
 func (o lostObject) path() string { return o.collection + "/" + o.name }
@@ -136,8 +136,9 @@ func lostObjects() []lostObject {
 	}
 }
 
-// TestKubernetesGet prints objects from a snapshot that contains both alarms, and checks that the API
-// server accepts them after they have been deleted and the cluster has changed.
+// TestKubernetesGet prints objects from a snapshot that contains the NOSPACE and CORRUPT alarms. It checks
+// that the API server accepts the output after the originals have been deleted and the cluster has
+// changed.
 func TestKubernetesGet(t *testing.T) {
 	c := newCluster(t)
 	encryption := c.writeEncryptionConfig("one")
@@ -164,7 +165,8 @@ func TestKubernetesGet(t *testing.T) {
 	})
 }
 
-// createLostObjects creates the objects, and then changes some as the scheduler or a user would.
+// createLostObjects creates the objects and then binds, debugs, or starts deleting some of them, as the
+// scheduler or a user would.
 func (c *cluster) createLostObjects() {
 	c.Helper()
 	c.create(priorities, `{"metadata": {"name": "high"}, "value": 1}`)
@@ -183,6 +185,8 @@ func (c *cluster) createLostObjects() {
 	drilltest.Must(c, c.request(http.MethodDelete, "/api/v1/namespaces/shop", ""))
 }
 
+// takeSnapshotWithAlarms takes a snapshot while the NOSPACE and CORRUPT alarms are active and returns its
+// path. It disarms the alarms afterward.
 func (c *cluster) takeSnapshotWithAlarms() string {
 	c.Helper()
 	client, err := c.Client()
@@ -195,8 +199,8 @@ func (c *cluster) takeSnapshotWithAlarms() string {
 	return snapshot
 }
 
-// deleteLostObjects deletes the objects, gives the allocated addresses to another Service, and
-// changes the PriorityClass.
+// deleteLostObjects deletes the objects, gives the allocated addresses to another Service, and changes the
+// PriorityClass's value.
 func (c *cluster) deleteLostObjects() {
 	c.Helper()
 	var service struct{ Spec json.RawMessage }

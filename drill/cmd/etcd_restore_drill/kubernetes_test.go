@@ -32,8 +32,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// isolationScript is a shell script that runs a command in a network namespace and counts the packets that leave
-// it. The namespace has a default route, so every attempt to reach another host is counted.
+// isolationScript is a shell script that runs a command in a network namespace and counts the outgoing
+// packets. The namespace has a default route, so every attempt to reach another host is counted.
 const isolationScript = `ip link set lo up && ip link add out type veth peer name sink &&
 ip link set out arp off addrgenmode none up && ip link set sink addrgenmode none up &&
 ip addr add 10.0.0.2/8 dev out && ip route add default dev out || exit 99
@@ -41,7 +41,10 @@ ip addr add 10.0.0.2/8 dev out && ip route add default dev out || exit 99
 awk '/out:/ {print "packets out:", $11}' /proc/net/dev >&2
 exit $status`
 
-// cluster is a real kube-apiserver on a real etcd member.
+// configMapCount is large enough that listing the ConfigMaps takes more than one page.
+const configMapCount = 600
+
+// cluster is a real kube-apiserver backed by a real etcd member.
 type cluster struct {
 	testing.TB
 	*lab.Lab
@@ -61,7 +64,8 @@ func newCluster(t testing.TB) *cluster {
 	return &cluster{TB: t, Lab: l, program: program, dir: t.TempDir()}
 }
 
-// writeEncryptionConfig writes an EncryptionConfiguration that encrypts with the first key and accepts the others.
+// writeEncryptionConfig writes an EncryptionConfiguration and returns its path. The first key encrypts,
+// and all of the keys can decrypt.
 func (c *cluster) writeEncryptionConfig(keys ...string) string {
 	text := `apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
@@ -72,7 +76,7 @@ resources:
       keys:
 `
 	for _, key := range keys {
-		secret := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%032s", key))
+		secret := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%032s", key)) // pad to an AES-256 key
 		text += fmt.Sprintf("      - {name: %s, secret: %s}\n", key, secret)
 	}
 
@@ -141,7 +145,7 @@ func (c *cluster) send(method, path, contentType, body string) (string, error) {
 	defer response.Body.Close()
 
 	text, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode >= 300 {
+	if err != nil || response.StatusCode >= http.StatusMultipleChoices {
 		return "", fmt.Errorf("%s: %s: %w", path, text, err)
 	}
 	return string(text), nil
@@ -160,7 +164,7 @@ func (c *cluster) create(path, format string, args ...any) {
 	drilltest.Must(c, c.request(http.MethodPost, path, fmt.Sprintf(format, args...)))
 }
 
-// takeSnapshot applies ops directly to etcd, and then saves a snapshot and returns its path.
+// takeSnapshot applies ops directly to etcd, saves a snapshot, and returns the snapshot's path.
 func (c *cluster) takeSnapshot(name string, ops ...clientv3.Op) string {
 	c.Helper()
 	client, err := c.Client()
@@ -183,7 +187,8 @@ type drillOutput struct {
 	stderr  string
 }
 
-// runDrill runs etcd_restore_drill in a network namespace, and checks that it sends no packets to other hosts.
+// runDrill runs etcd_restore_drill in a network namespace and checks that it sends no packets to other
+// hosts.
 func (c *cluster) runDrill(snapshot, encryption string, args ...string) drillOutput {
 	c.Helper()
 	name := filepath.Join(c.TempDir(), "result.json")
@@ -220,8 +225,8 @@ func isolatedCommand(ctx context.Context, program string, args ...string) *exec.
 	return exec.CommandContext(ctx, "unshare", args...)
 }
 
-// createObjects creates ordinary objects and everything that makes an API server call other hosts: an
-// aggregated API, an admission webhook and a conversion webhook.
+// createObjects creates ordinary objects, plus everything that makes an API server call other hosts: an
+// aggregated API, an admission webhook, and a conversion webhook.
 func (c *cluster) createObjects() {
 	c.Helper()
 	const crd = `{"metadata": {"name": "%[1]s.example.com"},
@@ -230,7 +235,7 @@ func (c *cluster) createObjects() {
 		"versions": [{"name": "v1", "served": true, "storage": true, "schema": %[4]s},
 		{"name": "v2", "served": true, "storage": false, "schema": %[4]s}]}}`
 
-	const anything = `{"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}`
+	const anySchema = `{"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}`
 	const webhook = `{"metadata": {"name": "policy"}, "webhooks": [{"name": "policy.example.com",
 		"sideEffects": "None", "admissionReviewVersions": ["v1"], "clientConfig": {"url": "https://10.1.2.3/"},
 		"rules": [{"apiGroups": ["*"], "apiVersions": ["*"], "resources": ["*"], "operations": ["*"]}]}]}`
@@ -238,18 +243,18 @@ func (c *cluster) createObjects() {
 	const crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 	const widgets = "/apis/example.com/v1/namespaces/default/"
 
-	for i := range 600 { // more than one page
+	for i := range configMapCount {
 		c.create("/api/v1/namespaces/default/configmaps",
 			`{"metadata": {"name": "settings-%d"}, "data": {"a": "b"}}`, i)
 	}
 	c.create("/api/v1/namespaces/default/secrets",
 		`{"metadata": {"name": "old"}, "stringData": {"password": "hunter2"}}`)
 
-	c.create(crds, crd, "widgets", "Widget", `{"strategy": "None"}`, anything)
-	c.create(crds, crd, "services", "Service", `{"strategy": "None"}`, anything) // has the name of a core resource
+	c.create(crds, crd, "widgets", "Widget", `{"strategy": "None"}`, anySchema)
+	c.create(crds, crd, "services", "Service", `{"strategy": "None"}`, anySchema) // same name as a core resource
 	c.create(crds, crd, "gadgets", "Gadget",
 		`{"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"],
-				"clientConfig": {"url": "https://10.1.2.3/"}}}`, anything)
+				"clientConfig": {"url": "https://10.1.2.3/"}}}`, anySchema)
 	c.await(widgets + "widgets")
 	c.await(widgets + "gadgets")
 	c.create(widgets+"widgets",
@@ -263,8 +268,10 @@ func (c *cluster) createObjects() {
 	c.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", webhook)
 }
 
-// TestKubernetes runs drills on valid and damaged snapshots of a real API server, and then runs get commands.
+// TestKubernetes runs drills on valid and damaged snapshots of a real API server's data and then tests the
+// get command.
 func TestKubernetes(t *testing.T) {
+	// Verify first that the isolation detects a packet.
 	out, err := isolatedCommand(t.Context(), "bash", "-c", "echo >/dev/udp/10.1.2.3/9").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "packets out: 1\n") {
 		t.Fatalf("a packet that leaves the network namespace is not counted: %v\n%s", err, out)
@@ -281,11 +288,13 @@ func TestKubernetes(t *testing.T) {
 	})
 	rotated := c.takeSnapshot("rotated")
 
+	// Add an API version and a resource that this kube-apiserver does not know.
 	newer := c.takeSnapshot("newer",
 		clientv3.OpPut("/registry/deployments/default/web",
 			`{"apiVersion": "apps/v3", "kind": "Deployment", "metadata": {"namespace": "default", "name": "web"}}`),
 		clientv3.OpPut("/registry/gizmos/default/web",
 			`{"apiVersion": "apps/v3", "kind": "Gizmo", "metadata": {"namespace": "default", "name": "web"}}`))
+	// Remove those again, and add two other defects: a missing CRD and an undecodable pod.
 	broken := c.takeSnapshot("broken",
 		clientv3.OpDelete("/registry/deployments/default/web"),
 		clientv3.OpDelete("/registry/gizmos/default/web"),
@@ -339,9 +348,9 @@ func TestKubernetes(t *testing.T) {
 		result := out.result
 		t.Logf("%s: %+v", test.name, result)
 
-		ok := test.reason == ""
-		if out.process.Success() != ok || result.Success != ok {
-			t.Errorf("%s: %v, %+v, want success %t\n%s", test.name, out.process, result, ok, out.stderr)
+		wantSuccess := test.reason == ""
+		if out.process.Success() != wantSuccess || result.Success != wantSuccess {
+			t.Errorf("%s: %v, %+v, want success %t\n%s", test.name, out.process, result, wantSuccess, out.stderr)
 		}
 		if !strings.Contains(result.Reason, test.reason) || !maps.Equal(result.Failures, test.failures) {
 			t.Errorf("%s: got %+v, want %q and %v\n%s", test.name, result, test.reason, test.failures, out.stderr)
@@ -349,11 +358,11 @@ func TestKubernetes(t *testing.T) {
 		if strings.Contains(out.stderr, "hunter2") {
 			t.Errorf("%s: the log contains a secret", test.name)
 		}
-		if !ok {
+		if !wantSuccess {
 			continue
 		}
 
-		if result.Objects < 600 || result.Resources < 10 || result.Recovery["start kube-apiserver"] <= 0 {
+		if result.Objects < configMapCount || result.Resources < 10 || result.Recovery["start kube-apiserver"] <= 0 {
 			t.Errorf("%s: the result is incomplete: %+v", test.name, result)
 		}
 		const skipped = `msg="resource not checked" resource=example.com/gadgets reason=conversion_webhook objects=1`
@@ -364,8 +373,8 @@ func TestKubernetes(t *testing.T) {
 
 	for _, test := range []struct {
 		args  string
-		want  string // in stdout
-		fails string // in stderr; empty if the command must succeed
+		want  string // expected substring of stdout
+		fails string // expected substring of stderr; empty if the command must succeed
 	}{
 		{args: "get cm settings-7", want: "data:\n  a: b\n"},
 		{args: "get Widget a -n default", want: "size: 12345678901\n"},
@@ -378,7 +387,8 @@ func TestKubernetes(t *testing.T) {
 	} {
 		out := c.runDrill(good, one, strings.Fields(test.args)...)
 		hasOutput := strings.Contains(out.stdout, test.want) && strings.Contains(out.stderr, test.fails)
-		if out.process.Success() != (test.fails == "") || !hasOutput {
+		wantSuccess := test.fails == ""
+		if out.process.Success() != wantSuccess || !hasOutput {
 			t.Errorf("%s: %v, want %q %q:\n%s%s", test.args, out.process, test.want, test.fails, out.stdout, out.stderr)
 		}
 		if !out.result.Time.IsZero() {
@@ -402,9 +412,12 @@ func BenchmarkKubernetes(b *testing.B) {
 			drilltest.Must(b, err)
 			first, err := client.Get(b.Context(), "/registry/configmaps/default/settings-000000")
 			drilltest.Must(b, err)
-			for i := 1; i < objects; i += 100 {
+
+			// Write the copies directly to etcd, which is much faster than going through the API server.
+			const batchSize = 100 // etcd allows 128 operations per transaction by default
+			for i := 1; i < objects; i += batchSize {
 				var ops []clientv3.Op
-				for j := i; j < min(i+100, objects); j++ {
+				for j := i; j < min(i+batchSize, objects); j++ {
 					name := fmt.Sprintf("settings-%06d", j)
 					value := strings.ReplaceAll(string(first.Kvs[0].Value), "settings-000000", name)
 					ops = append(ops, clientv3.OpPut("/registry/configmaps/default/"+name, value))

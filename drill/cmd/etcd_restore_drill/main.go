@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command etcd_restore_drill tests that an etcd backup can be restored. It restores the newest valid
-// snapshot of a backup store into a temporary directory, starts an etcd member on it, and compares
-// the member's contents with the snapshot. It writes the result to a file for etcd_exporter.
+// snapshot in a backup store to a temporary directory, starts an etcd member on the restored data, and
+// compares the member's contents with the snapshot. It writes the result to a file that etcd_exporter
+// reads.
 package main
 
 import (
@@ -30,7 +31,7 @@ func main() {
 		return
 	}
 
-	// Keep handling signals until the end, so that a second signal cannot prevent the cleanup.
+	// Keep handling signals until run returns so that a second signal cannot prevent cleanup.
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	exit := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	cancel()
@@ -70,7 +71,7 @@ func copyExecutable(path string) error {
 	return os.WriteFile(path, binary, 0o755) //nolint:gosec // other users may run it
 }
 
-// runDrill runs the drill, records its result and returns the exit status.
+// runDrill runs the drill, records its result, and returns the exit status.
 func runDrill(ctx context.Context, s settings) int {
 	log := s.options.Log
 	result, err := drill.Run(ctx, s.options)

@@ -26,7 +26,7 @@ import (
 // runMainEnv is an environment variable that makes the test binary run main.
 const runMainEnv = "ETCD_RESTORE_DRILL_TEST"
 
-// deadline limits every wait. It is only reached when a test is failing.
+// deadline limits every wait. It is reached only when a test is failing.
 const deadline = 3 * time.Minute
 
 func TestMain(m *testing.M) {
@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// testDir is a directory that contains a configuration, a backup store and a working directory.
+// testDir is a directory that contains a configuration file, a backup store, and a working directory.
 type testDir string
 
 func newTestDir(t *testing.T) testDir {
@@ -75,7 +75,7 @@ func (s testDir) leftovers(t *testing.T) int {
 	return len(left)
 }
 
-// run runs a drill, checks its exit status and returns the contents of the result file.
+// run runs a drill, checks its exit status, and returns the contents of the result file.
 func (s testDir) run(t *testing.T, want int) backup.DrillResult {
 	t.Helper()
 	var log bytes.Buffer
@@ -88,8 +88,8 @@ func (s testDir) run(t *testing.T, want int) backup.DrillResult {
 	return result
 }
 
-// TestDrill runs a drill that succeeds, one that fails, two that are interrupted, and one that
-// cleans up after them.
+// TestDrill runs a series of drills: a success, a failure, two that are interrupted, and a final drill
+// that cleans up what the interrupted drills left behind.
 func TestDrill(t *testing.T) {
 	s := newTestDir(t)
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
@@ -131,10 +131,11 @@ func TestDrill(t *testing.T) {
 		t.Errorf("%d files are left after SIGTERM", n)
 	}
 
-	s.interrupt(t, syscall.SIGKILL, -1)
+	s.interrupt(t, syscall.SIGKILL, -1) // ExitCode returns -1 for a process killed by a signal
 	expectUnchanged()
 
-	// The child of a killed drill keeps its directory locked until it notices that its parent is gone.
+	// A killed drill's child keeps the directory locked until it notices that the parent is gone, so
+	// retry.
 	drilltest.Must(t, stack.Await(t.Context(), deadline, "a later drill cleans up", func() error {
 		s.run(t, exitSuccess)
 		if n := s.leftovers(t); n > 0 {
@@ -154,7 +155,7 @@ func (s testDir) interrupt(t *testing.T, signal syscall.Signal, want int) {
 	cmd.WaitDelay = deadline
 	drilltest.Must(t, cmd.Start())
 
-	// Poll frequently, because the drill does not take long.
+	// Poll frequently so that the signal arrives before the drill finishes.
 	for end := time.Now().Add(deadline); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		if found, _ := filepath.Glob(s.path("work/*/restored")); len(found) > 0 {
 			break
@@ -171,7 +172,7 @@ func (s testDir) interrupt(t *testing.T, signal syscall.Signal, want int) {
 // TestFile restores a snapshot file without a configuration file.
 func TestFile(t *testing.T) {
 	s := newTestDir(t)
-	name := s.path("a [1]*.db")
+	name := s.path("a [1]*.db") // the name must not be treated as a glob pattern
 	drilltest.Must(t, os.Rename(drilltest.Snapshot(t, lab.DefaultVersion, nil), name))
 
 	var log bytes.Buffer
@@ -199,7 +200,7 @@ func TestErrors(t *testing.T) {
 
 	tests := []struct {
 		args []string
-		want string // in the error message
+		want string // expected substring of the error message
 	}{
 		{args: []string{config, store}, want: "--directory is required"},
 		{args: []string{work}, want: "--config.file or --snapshot"},
@@ -236,7 +237,8 @@ func TestErrors(t *testing.T) {
 		status := run(t.Context(), test.args, &log, &log)
 
 		text := strings.TrimSpace(log.String())
-		if status != exitNotRun || !strings.Contains(text, test.want) || strings.Contains(text, "\n") {
+		isOneLine := !strings.Contains(text, "\n")
+		if status != exitNotRun || !strings.Contains(text, test.want) || !isOneLine {
 			t.Errorf("%v: exit status %d, want %q in one line:\n%s", test.args, status, test.want, text)
 		}
 	}

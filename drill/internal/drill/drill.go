@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package drill checks that the newest valid snapshot of a backup store can be restored. It copies the
-// snapshot, starts an etcd member and optionally a kube-apiserver on it, and checks the revision,
-// the keys and the Kubernetes objects.
+// Package drill checks that the newest valid snapshot in a backup store can be restored. It copies the
+// snapshot, starts an etcd member (and optionally a kube-apiserver) on the copy, and checks the revision,
+// the keys, and the Kubernetes objects.
 package drill
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/etcdops/etcdops/internal/backup"
 )
 
-// Options selects what to restore, and where.
+// Options selects what to restore and where to restore it.
 type Options struct {
 	// Store holds the snapshots.
 	Store *backup.Store
@@ -34,7 +34,7 @@ type Options struct {
 	Name string
 	// Directory is the parent of the temporary working directory.
 	Directory string
-	// Timeout limits the whole drill.
+	// Timeout limits the duration of the whole drill.
 	Timeout time.Duration
 	// APIServer configures the kube-apiserver to start. If it is nil, none is started.
 	APIServer *member.APIServer
@@ -62,11 +62,12 @@ type drill struct {
 	restore   restoreFunc
 }
 
-// beginStage records the duration of the current stage and starts the next one.
+// beginStage records how long the current stage took and starts stage s.
 func (d *drill) beginStage(s member.Stage) {
 	now := time.Now()
 
-	// A real recovery does not read all keys and objects, so those stages do not count as recovery time.
+	// A real recovery does not read every key and object, so the stages that do so are not counted as
+	// recovery time.
 	isCheckStage := d.stage == member.StageRead || d.stage == member.StageObjects
 	if d.stage != "" && !isCheckStage {
 		d.result.Recovery[string(d.stage)] = now.Sub(d.stageStart).Seconds()
@@ -83,7 +84,7 @@ func Run(ctx context.Context, o Options) (backup.DrillResult, error) {
 	return run(ctx, &drill{Options: o, restore: member.Run})
 }
 
-// run implements Run for a drill whose functions tests may have replaced.
+// run implements Run. It takes a drill so that tests can replace the drill's functions.
 func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 	began := time.Now()
 	d.result = backup.DrillResult{Store: d.Name, Recovery: map[string]float64{}, Failures: map[string]int64{}}
@@ -117,7 +118,7 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 }
 
 // restoreAndCheck restores the newest valid snapshot and checks the restored data. It records its findings
-// in d.result, even if it fails.
+// in d.result even if it returns an error.
 func (d *drill) restoreAndCheck(ctx context.Context) error {
 	file, err := d.selectSnapshot(ctx)
 	if err != nil {
@@ -153,7 +154,7 @@ func (d *drill) restoreAndCheck(ctx context.Context) error {
 	return d.compare(v.Contents, found)
 }
 
-// warnAboutAlarms logs the alarms in the snapshot. They do not fail the drill, because an operator can
+// warnAboutAlarms logs the alarms in the snapshot. Alarms do not fail the drill because an operator can
 // disarm them just as the drill did.
 func (d *drill) warnAboutAlarms(alarms []string) {
 	for _, alarm := range alarms {
@@ -167,7 +168,7 @@ func (d *drill) warnAboutAlarms(alarms []string) {
 	}
 }
 
-// selectSnapshot verifies the store's snapshots and returns the newest valid one.
+// selectSnapshot verifies the store's snapshots and returns the newest valid snapshot.
 func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	if err := d.Store.Refresh(ctx); err != nil {
 		return nil, err
@@ -190,8 +191,8 @@ func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	return report.Valid, nil
 }
 
-// noValidSnapshotError explains why there is nothing to restore. It returns a FailedError only if the
-// snapshots are missing or invalid, not if they could not be verified.
+// noValidSnapshotError explains why there is nothing to restore. It returns a FailedError if the snapshots
+// are missing or invalid, and a plain error if they could not be verified.
 func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
 	for _, p := range r.Problems {
 		if p.Reason == backup.ReasonUnreadable {
@@ -224,10 +225,10 @@ func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
 
 const mib = 1 << 20
 
-// A drill needs free space for snapshotCopies copies of the snapshot, plus walBytes.
+// A drill needs enough free space for snapshotCopies times the snapshot's size, plus walBytes.
 const (
 	snapshotCopies = 3         // the download, the restored database, and room for it to grow
-	walBytes       = 256 * mib // twice the size of two 64 MB WAL segments
+	walBytes       = 256 * mib // two 64 MB WAL segments, doubled as a safety margin
 )
 
 // checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
@@ -250,8 +251,8 @@ func (d *drill) checkPrerequisites(v *backup.Verification) error {
 }
 
 // checkStorageVersion returns an error if a snapshot's storage version is newer than the embedded etcd,
-// which may be unable to start from it even if it is valid. Snapshots from etcd 3.4 and 3.5 have no
-// storage version and are known to work.
+// which may then fail to start even from a valid snapshot. Snapshots from etcd 3.4 and 3.5 have no storage
+// version and are known to work.
 func checkStorageVersion(storage string) error {
 	embedded := semver.Must(semver.NewVersion(version.Version))
 	required, err := semver.NewVersion(cmp.Or(storage, "3.5.0"))
@@ -265,8 +266,8 @@ func checkStorageVersion(storage string) error {
 // copyName is the name of the snapshot's copy in the working directory.
 const copyName = "snapshot.db"
 
-// copySnapshot downloads and decompresses the snapshot into the working directory, and checks that it
-// has not changed since it was verified.
+// copySnapshot downloads and decompresses the snapshot into the working directory, and then checks that
+// the snapshot has not changed since it was verified.
 func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	d.beginStage("download")
 	path := filepath.Join(d.work.Path, copyName)
@@ -298,7 +299,8 @@ func (d *drill) download(ctx context.Context, f *backup.File, path string) error
 		return err
 	}
 
-	// Limit the copy to the size for which the free space was checked. The extra byte reveals a file that grew.
+	// Copy no more than the size that the free space check allowed for. One extra byte is enough to reveal
+	// that the file has grown.
 	_, err = io.Copy(file, io.LimitReader(content, f.Verification.Size+1))
 	return errors.Join(err, file.Close())
 }
@@ -316,20 +318,20 @@ func (d *drill) compare(want *backup.Contents, got member.Result) error {
 	return d.reportUnreadable(got.Unreadable)
 }
 
-// reportUnreadable logs and counts the objects that kube-apiserver did not return. It returns a
-// FailedError if there are any, except for those that need a conversion webhook.
+// reportUnreadable logs and counts the objects that kube-apiserver did not return. Any such object results
+// in a FailedError, unless reading it would have required a conversion webhook.
 func (d *drill) reportUnreadable(groups []member.UnreadableObjects) error {
 	var unreadable []string
-	for _, p := range groups {
-		log := d.Log.With("resource", p.Resource, "reason", p.Reason, "objects", p.Objects, "example", p.Example)
-		if p.Reason == member.ReasonWebhook {
+	for _, g := range groups {
+		log := d.Log.With("resource", g.Resource, "reason", g.Reason, "objects", g.Objects, "example", g.Example)
+		if g.Reason == member.ReasonWebhook {
 			log.Warn("resource not checked")
 			continue
 		}
 
 		log.Error("kube-apiserver did not return some objects")
-		d.result.Failures[p.Reason] += p.Objects
-		unreadable = append(unreadable, fmt.Sprintf("%d %s (%s)", p.Objects, p.Resource, p.Reason))
+		d.result.Failures[g.Reason] += g.Objects
+		unreadable = append(unreadable, fmt.Sprintf("%d %s (%s)", g.Objects, g.Resource, g.Reason))
 	}
 
 	if len(unreadable) > 0 {

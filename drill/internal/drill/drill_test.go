@@ -33,7 +33,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// runDrill runs a drill and checks that it leaves no files. If change is not nil, it adjusts the drill first.
+// runDrill runs a drill and checks that it leaves no files behind. If change is not nil, it is called to
+// adjust the drill first.
 func runDrill(t *testing.T, backups string, change func(*drill)) (backup.DrillResult, error) {
 	t.Helper()
 	directory := t.TempDir()
@@ -56,8 +57,8 @@ func runDrill(t *testing.T, backups string, change func(*drill)) (backup.DrillRe
 	return result, err
 }
 
-// TestSnapshots restores snapshots from each etcd version, from a cluster with authentication, and from
-// one with a lease that is about to expire.
+// TestSnapshots restores snapshots from each etcd version, from a cluster with authentication, and from a
+// cluster with a lease that is about to expire.
 func TestSnapshots(t *testing.T) {
 	enableAuth := func(ctx context.Context, l *lab.Lab, _ *clientv3.Client) error {
 		return l.EnableAuth(ctx, "a password")
@@ -65,7 +66,7 @@ func TestSnapshots(t *testing.T) {
 	attachShortLease := func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
 		lease, err := client.Grant(ctx, 1)
 		drilltest.Must(t, err)
-		_, err = client.KeepAlive(ctx, lease.ID) // it must not expire before the snapshot is taken
+		_, err = client.KeepAlive(ctx, lease.ID) // the lease must not expire before the snapshot is taken
 		drilltest.Must(t, err)
 
 		_, err = client.Put(ctx, "/registry/pods/default/pod-0001", "", clientv3.WithLease(lease.ID))
@@ -104,7 +105,7 @@ func TestSnapshots(t *testing.T) {
 	}
 }
 
-// TestAlarms checks that the drill warns once about each type of alarm in a snapshot, and still succeeds.
+// TestAlarms checks that the drill warns once about each type of alarm in a snapshot and still succeeds.
 func TestAlarms(t *testing.T) {
 	const (
 		noSpace = etcdserverpb.AlarmType_NOSPACE
@@ -137,16 +138,20 @@ func TestAlarms(t *testing.T) {
 				"alarm=CORRUPT":  slices.Contains(alarms, corrupt),
 				"different data": slices.Contains(alarms, corrupt),
 			} {
-				count := strings.Count(log.String(), text)
-				if count > 1 || (count == 1) != wanted {
-					t.Errorf("got %d warnings containing %q, want exactly one: %t\n%s", count, text, wanted, &log)
+				wantCount := 0
+				if wanted {
+					wantCount = 1
+				}
+				if count := strings.Count(log.String(), text); count != wantCount {
+					t.Errorf("got %d warnings containing %q, want %d\n%s", count, text, wantCount, &log)
 				}
 			}
 		})
 	}
 }
 
-// TestChoice checks which snapshot of a store the drill restores, and how it reports each kind of failure.
+// TestChoice checks which of a store's snapshots the drill restores and how it reports each kind of
+// failure.
 func TestChoice(t *testing.T) {
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
 	drilltest.Must(t, err)
@@ -166,10 +171,10 @@ func TestChoice(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		files        map[string][]byte // in alphabetical order from newest to oldest
-		found        member.Result
-		err          error
-		free         int64
+		files        map[string][]byte // a.db is the newest, followed by b.db
+		found        member.Result     // returned by the fake restore
+		err          error             // returned by the fake restore
+		free         int64             // free disk space in bytes; 0 uses the real value
 		wantSnapshot string
 		wantReason   string // why the snapshot failed the drill
 		wantErr      string // why the drill could not run
@@ -236,7 +241,8 @@ func TestChoice(t *testing.T) {
 			backups := t.TempDir()
 			for file, data := range test.files {
 				path := filepath.Join(backups, file)
-				date := time.Now().Add(-time.Duration(file[0]-'a'+1) * time.Hour)
+				hoursOld := file[0] - 'a' + 1 // 1 for a.db, 2 for b.db
+				date := time.Now().Add(-time.Duration(hoursOld) * time.Hour)
 				drilltest.Must(t, os.WriteFile(path, data, 0o600), os.Chtimes(path, date, date))
 			}
 
@@ -276,11 +282,23 @@ func TestChoice(t *testing.T) {
 	}
 }
 
-// TestRestorable checks that snapshots from a newer etcd are recognized, so that they do not count as invalid.
+// TestRestorable checks that unsupported storage versions are recognized so that a snapshot from a newer
+// etcd is not reported as invalid.
 func TestRestorable(t *testing.T) {
-	for storage, ok := range map[string]bool{"": true, "3.7.0": true, "3.8.0": false, "4.0.0": false, "3": false} {
-		if err := checkStorageVersion(storage); (err == nil) != ok {
-			t.Errorf("storage version %q: got error %v, want supported: %t", storage, err, ok)
+	tests := []struct {
+		name    string
+		storage string
+		wantErr bool
+	}{
+		{name: "no storage version", storage: ""},
+		{name: "same minor version", storage: "3.7.0"},
+		{name: "newer minor version", storage: "3.8.0", wantErr: true},
+		{name: "newer major version", storage: "4.0.0", wantErr: true},
+		{name: "malformed version", storage: "3", wantErr: true},
+	}
+	for _, test := range tests {
+		if err := checkStorageVersion(test.storage); (err != nil) != test.wantErr {
+			t.Errorf("%s: got error %v, want an error: %t", test.name, err, test.wantErr)
 		}
 	}
 }

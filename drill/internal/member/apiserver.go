@@ -25,11 +25,11 @@ import (
 
 // APIServer describes the kube-apiserver to start on the restored data.
 type APIServer struct {
-	// Binary is the absolute path of kube-apiserver.
+	// Binary is the absolute path to the kube-apiserver binary.
 	Binary string
-	// Flags are passed in addition to those that the drill sets.
+	// Flags are passed to kube-apiserver in addition to the flags that the drill sets.
 	Flags []string
-	// Ignore lists the resources to skip, by the names that they have in etcd keys.
+	// Ignore lists the resources to skip, named as they appear in etcd keys.
 	Ignore []string
 	// Get selects a single object to read. If it is nil, all objects are read.
 	Get *ObjectRef
@@ -40,8 +40,8 @@ const (
 	pollInterval   = 100 * time.Millisecond
 	memoryLimitEnv = "GOMEMLIMIT=2GiB" // a soft limit, above which the garbage collector runs more often
 
-	// egressConfig is a configuration that makes all of kube-apiserver's connections to webhooks,
-	// aggregated API servers and nodes fail.
+	// egressConfig routes kube-apiserver's connections to webhooks, aggregated API servers, and nodes
+	// through a nonexistent socket so that they all fail.
 	egressConfig = `apiVersion: apiserver.k8s.io/v1beta1
 kind: EgressSelectorConfiguration
 egressSelections:
@@ -65,8 +65,8 @@ func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 	}
 	m.beginStage(StageAPIServer)
 
-	// Delete the objects that would make kube-apiserver call other services. They are still checked, because
-	// all reads use the restored revision.
+	// Delete the objects that would make kube-apiserver call other services. These objects are still
+	// checked because all reads use the restored revision, which precedes the deletion.
 	for _, resource := range []string{kubernetes.APIServices, kubernetes.ValidatingWebhooks, kubernetes.MutatingWebhooks} {
 		prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, resource)
 		if _, err := m.client.Delete(ctx, prefix, clientv3.WithPrefix()); err != nil {
@@ -86,17 +86,19 @@ func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 	ctx, stop := startAPIServer(ctx, o.Binary, append(flags, o.Flags...))
 	defer stop()
 
-	// If kube-apiserver has exited, report why it did rather than the request that failed as a result.
+	// If kube-apiserver has exited, report the reason for the exit rather than the resulting request
+	// error.
 	err = m.queryAPIServer(ctx, config, client, o)
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// queryAPIServer waits for kube-apiserver to start, reads the objects, and checks that it becomes ready.
+// queryAPIServer waits for kube-apiserver to start, reads the objects, and then checks that kube-apiserver
+// becomes fully ready.
 func (m *member) queryAPIServer(
 	ctx context.Context, config *rest.Config, client *discovery.DiscoveryClient, o APIServer,
 ) error {
-	// The informers only sync if every object can be read, so do not wait for them yet. Continue even
-	// if kube-apiserver is not ready, because reading the objects may reveal the cause.
+	// The informers sync only if every object can be read, so do not wait for them yet. Continue even if
+	// kube-apiserver is not ready, because reading the objects may reveal the cause.
 	readyErr := awaitReady(ctx, client, "/readyz?exclude=informer-sync")
 
 	m.beginStage(StageObjects)
@@ -104,7 +106,8 @@ func (m *member) queryAPIServer(
 		return err
 	}
 
-	// Readiness does not matter for a single object, and unreadable objects are reported in the result.
+	// Skip the readiness check if only one object was requested, or if the result already reports
+	// unreadable objects, which would keep the informers from syncing.
 	if o.Get != nil || len(m.result.Unreadable) > 0 {
 		return nil
 	}
@@ -130,7 +133,7 @@ func writeAPIServerConfig(ctx context.Context) (*rest.Config, []string, error) {
 		"tls.crt":     string(certificate),
 		"tls.key":     string(key),
 		"egress.yaml": egressConfig,
-		"tokens.csv":  token + ",drill,drill\n",
+		"tokens.csv":  token + ",drill,drill\n", // token, user name, UID
 	}
 	for name, text := range files {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
@@ -190,8 +193,8 @@ func apiServerFlags(port int) []string {
 	}
 }
 
-// startAPIServer starts kube-apiserver. When it exits, the returned context is canceled with the
-// reason as its cause. The stop function kills it and waits for it to exit.
+// startAPIServer starts kube-apiserver. When the process exits, the returned context is canceled, with the
+// reason for the exit as its cause. The stop function kills the process and waits for it to exit.
 func startAPIServer(ctx context.Context, program string, flags []string) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	cmd := exec.CommandContext(ctx, program, flags...) //nolint:gosec // chosen by the user

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package member restores a snapshot and starts an etcd member, and optionally a kube-apiserver, on it.
-// It does so in a child process of the same binary, because etcd exits on many errors and the parent
-// must survive to report the error and remove the data.
+// Package member restores a snapshot and starts an etcd member (and optionally a kube-apiserver) on the
+// restored data. The work is done in a child process running the same binary, because etcd exits on many
+// errors and the parent must survive to report the error and remove the data.
 package member
 
 import (
@@ -30,7 +30,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// childName is the child's argv[0]. It cannot be confused with a user's arguments, and it shows up in ps.
+// childName is the child's argv[0]. Marking the child this way cannot clash with a user's arguments and
+// makes the child easy to recognize in ps.
 const childName = "etcdops-restored-member"
 
 // Request tells the child what to do. It is passed as a JSON command-line argument.
@@ -43,8 +44,8 @@ type Request struct {
 	APIServer *APIServer
 }
 
-// Result describes what the child has found in the restored member so far. The child writes it to
-// stdout as JSON at the start of each stage and at the end.
+// Result describes what the child has found in the restored member so far. The child writes the result to
+// stdout as JSON at the start of each stage and again when it finishes.
 type Result struct {
 	// Stage is the current stage, or the stage that failed.
 	Stage Stage
@@ -64,9 +65,10 @@ type Result struct {
 	// Object is the object that APIServer.Get selects, as YAML.
 	Object string
 
-	// Failure is the reason why Stage failed, or empty.
+	// Failure is the reason that Stage failed. It is empty if no stage has failed.
 	Failure string
-	// SystemFailure is true if the failure was caused by the host, such as a full disk, not by the snapshot.
+	// SystemFailure is true if the host, rather than the snapshot, caused the failure (a full disk, for
+	// example).
 	SystemFailure bool
 }
 
@@ -83,14 +85,14 @@ const (
 	StageEnd       Stage = "end"
 )
 
-// RunIfChild does the child's work and returns true if this process was started by Run. Binaries that
-// use Run, including tests, must call it before parsing their flags, and exit if it returns true.
+// RunIfChild does the child's work and returns true if this process was started by Run. Binaries that use
+// Run, including tests, must call RunIfChild before parsing their flags and exit if it returns true.
 func RunIfChild(ctx context.Context) (child bool) {
 	if len(os.Args) != 2 || os.Args[0] != childName {
 		return false
 	}
 
-	// When the parent exits, which closes stdin, kill the whole process group, including kube-apiserver.
+	// Stdin is closed when the parent exits. Kill the whole process group then, including kube-apiserver.
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		_ = syscall.Kill(0, syscall.SIGKILL)
@@ -112,16 +114,16 @@ func RunIfChild(ctx context.Context) (child bool) {
 	return true
 }
 
-// beginStage reports the results so far and the next stage to the parent. After a failure, the result keeps
-// the stage that failed.
+// beginStage tells the parent that stage s is starting and sends the results so far. After a failure, it
+// reports the stage that failed instead of s.
 func (m *member) beginStage(s Stage) {
 	if m.result.Failure == "" {
 		m.result.Stage = s
 	}
-	_ = json.NewEncoder(os.Stdout).Encode(m.result) // only fails if the parent is gone
+	_ = json.NewEncoder(os.Stdout).Encode(m.result) // fails only if the parent is gone
 }
 
-// All paths are relative to the working directory.
+// The restored member's name and paths. The paths are relative to the working directory.
 const (
 	memberName = "drill"
 	dataDir    = "restored"
@@ -129,10 +131,12 @@ const (
 )
 
 const (
-	// minQuota is the smallest quota in bytes. It is generous so that the member never raises NOSPACE.
-	minQuota = 8 << 30
+	// The member's quota is quotaFactor times the snapshot's size, but at least minQuota bytes. Both
+	// values are generous so that the member never raises NOSPACE.
+	minQuota    = 8 << 30
+	quotaFactor = 4
 
-	// keysPerPage limits a read to about 150 MiB, because etcd limits a value to 1.5 MiB by default.
+	// keysPerPage keeps a page under about 150 MiB, given etcd's default limit of 1.5 MiB per value.
 	keysPerPage = 100
 )
 
@@ -145,7 +149,7 @@ type member struct {
 	isCustom  map[string]bool  // resources that have a CustomResourceDefinition
 }
 
-// runStages runs all stages. It expects to have the current directory to itself.
+// runStages runs all stages in order. Nothing else may use the current directory while it runs.
 func (m *member) runStages(ctx context.Context, r Request) error {
 	log := quietLogger(os.Stderr)
 
@@ -172,8 +176,8 @@ func (m *member) runStages(ctx context.Context, r Request) error {
 	}
 	defer m.client.Close()
 
-	// The only writes so far could come from expiring leases, and no lease expires within two seconds
-	// of the member becoming the leader. So this is still the restored revision.
+	// This is still the restored revision. Only expiring leases could have written anything so far, and no
+	// lease expires within two seconds of the member becoming the leader.
 	m.kv = etcd.Server.KV()
 	m.result.Revision = m.kv.Rev()
 	if err := m.disarm(ctx); err != nil {
@@ -192,8 +196,8 @@ func (m *member) runStages(ctx context.Context, r Request) error {
 	return m.checkObjects(ctx, *r.APIServer)
 }
 
-// disarm disarms the alarms that were restored from the snapshot, like `etcdctl alarm disarm`. Until
-// then, etcd refuses writes and, in the case of CORRUPT, reads as well.
+// disarm disarms the alarms that were restored from the snapshot, like `etcdctl alarm disarm`. While an
+// alarm is active, etcd refuses writes and, in the case of CORRUPT, reads as well.
 func (m *member) disarm(ctx context.Context) error {
 	disarmed, err := m.client.AlarmDisarm(ctx, &clientv3.AlarmMember{}) // the zero value selects all alarms
 	if err != nil {
@@ -208,8 +212,8 @@ func (m *member) disarm(ctx context.Context) error {
 	return nil
 }
 
-// forEachKey calls fn for every key in a range, at the restored revision. It reads pages directly from
-// the store, because the client API would count all remaining keys for every page.
+// forEachKey calls fn for every key in a range at the restored revision. It reads pages directly from the
+// store because the client API would count all remaining keys for every page.
 func (m *member) forEachKey(ctx context.Context, start, end []byte, fn func(*mvccpb.KeyValue)) error {
 	next := start
 	for {
@@ -225,14 +229,14 @@ func (m *member) forEachKey(ctx context.Context, start, end []byte, fn func(*mvc
 			return nil
 		}
 
-		// Appending a zero byte gives the smallest key after the last one.
+		// Appending a zero byte gives the smallest key that sorts after lastKey.
 		lastKey := page.KVs[keysPerPage-1].Key
 		next = append(slices.Clone(lastKey), 0)
 	}
 }
 
 // restore creates a data directory the way `etcdutl snapshot restore` does, including the SHA-256 check.
-// It then removes the copy of the snapshot to free its space.
+// It then removes the snapshot's copy to free disk space and disables authentication.
 func restore(log *zap.Logger, r Request) error {
 	peer := "unix://peer.sock" // required, but nothing listens on it
 	err := snapshot.NewV3(log).Restore(snapshot.RestoreConfig{
@@ -253,8 +257,8 @@ func restore(log *zap.Logger, r Request) error {
 	return disableAuth(log)
 }
 
-// disableAuth disables authentication in the restored data, because the drill has no
-// password. Only the owner of the working directory can connect to the socket.
+// disableAuth disables authentication in the restored data because the drill has no password. This is safe
+// because only the working directory's owner can connect to the socket.
 func disableAuth(log *zap.Logger) error {
 	be := backend.NewDefaultBackend(log, filepath.Join(dataDir, "member", "snap", "db"))
 
@@ -287,7 +291,7 @@ func startEtcd(log *zap.Logger, r Request) (*embed.Etcd, error) {
 	c.InitialCluster = memberName + "=" + peer.String()
 	c.InitialClusterToken = memberName
 	c.EnableGRPCGateway = false
-	c.QuotaBackendBytes = max(minQuota, 4*r.Size)
+	c.QuotaBackendBytes = max(minQuota, quotaFactor*r.Size)
 	c.UnsafeNoFsync = true // the data is removed at the end
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(log)
 

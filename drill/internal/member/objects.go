@@ -42,14 +42,14 @@ type UnreadableObjects struct {
 	Example string
 }
 
-// Reasons why kube-apiserver does not return an object.
+// Reasons that kube-apiserver may fail to return an object.
 const (
 	ReasonEncryption   = "encryption_key"     // the encryption configuration lacks the key
 	ReasonNoDefinition = "no_definition"      // a custom resource has no CustomResourceDefinition
 	ReasonUnknownAPI   = "unknown_api"        // kube-apiserver does not serve the resource or version
 	ReasonUndecodable  = "undecodable"        // any other error
 	ReasonMissing      = "missing"            // the object has a key but is not listed
-	ReasonWebhook      = "conversion_webhook" // not checked, because the drill does not call webhooks
+	ReasonWebhook      = "conversion_webhook" // not checked because the drill does not call webhooks
 )
 
 const (
@@ -61,7 +61,7 @@ const (
 
 // ObjectRef selects an object in the same way as the arguments of `kubectl get`.
 type ObjectRef struct {
-	// Kind is a kind, or the plural, singular or short name of a resource.
+	// Kind is a kind or a resource's plural, singular, or short name.
 	Kind string
 	// Namespace is ignored for cluster-scoped resources.
 	Namespace string
@@ -83,8 +83,8 @@ func (r resource) isNamed(kind string) bool {
 	return slices.Contains(append(names, r.ShortNames...), strings.ToLower(kind))
 }
 
-// countKey counts a key toward its resource. If the key is a CustomResourceDefinition, it also marks the
-// defined resource as custom.
+// countKey counts a key toward its resource. If the key holds a CustomResourceDefinition, countKey also
+// marks the resource that it defines as custom.
 func (m *member) countKey(key []byte) {
 	if !bytes.HasPrefix(key, []byte(kubernetes.DefaultRoot)) {
 		return
@@ -102,8 +102,8 @@ func (m *member) storedName(r schema.GroupVersionResource) string {
 	return kubernetes.StoredName(r.Group, r.Resource, m.isCustom[r.Group+"/"+r.Resource])
 }
 
-// discover returns the served resources by the names that they have in etcd keys. It waits up to
-// discoveryTimeout for the custom resources, which are served shortly after kube-apiserver is ready.
+// discover returns the served resources, indexed by their names in etcd keys. It waits up to
+// discoveryTimeout for custom resources, which kube-apiserver starts serving shortly after it is ready.
 func (m *member) discover(ctx context.Context, client *discovery.DiscoveryClient) (map[string]resource, error) {
 	var served map[string]resource
 	var err error
@@ -117,7 +117,7 @@ func (m *member) discover(ctx context.Context, client *discovery.DiscoveryClient
 		return err == nil, nil
 	}
 
-	// A timeout is not an error here, because the caller reports each resource that is not served.
+	// Ignore a timeout because the caller reports each resource that is not served.
 	_ = wait.PollUntilContextTimeout(ctx, pollInterval, discoveryTimeout, true, isComplete)
 	return served, err
 }
@@ -141,7 +141,7 @@ func (m *member) listResources(ctx context.Context, client *discovery.DiscoveryC
 	return served, err
 }
 
-// readObjects reads every object through kube-apiserver, or only the one that o.Get selects.
+// readObjects reads every object through kube-apiserver or, if o.Get is set, only the selected object.
 func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discovery.DiscoveryClient, o APIServer) error {
 	served, err := m.discover(ctx, d)
 	if err != nil {
@@ -168,7 +168,7 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 			if err := m.list(ctx, client.Resource(r.gvr), r); err != nil {
 				return fmt.Errorf("list %s: %w", name, err)
 			}
-		case strings.Contains(name, "."): // includes an API group, like a custom resource
+		case strings.Contains(name, "."): // the name includes an API group, as a custom resource's does
 			m.addUnreadable(name, ReasonNoDefinition, m.keyCounts[name], "")
 		default:
 			m.addUnreadable(name, ReasonUnknownAPI, m.keyCounts[name], "")
@@ -177,6 +177,7 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 	return nil
 }
 
+// addUnreadable records in the result that some of a resource's objects were not returned.
 func (m *member) addUnreadable(resource, reason string, objects int64, example string) {
 	m.result.Unreadable = append(m.result.Unreadable, UnreadableObjects{
 		Resource: resource,
@@ -186,8 +187,8 @@ func (m *member) addUnreadable(resource, reason string, objects int64, example s
 	})
 }
 
-// listOptions selects the restored revision, regardless of what kube-apiserver has written since. If
-// name is not empty, it selects only the object with that name.
+// listOptions returns options for listing objects as of the restored revision, regardless of what
+// kube-apiserver has written since. If name is not empty, only the object with that name is listed.
 func (m *member) listOptions(name string) metav1.ListOptions {
 	o := metav1.ListOptions{
 		Limit:                objectsPerPage,
@@ -200,7 +201,7 @@ func (m *member) listOptions(name string) metav1.ListOptions {
 	return o
 }
 
-// list reads the objects of a resource in pages and compares their number with the number of keys. Only
+// list reads a resource's objects in pages and checks that there are as many objects as keys. Only
 // metadata is transferred, but kube-apiserver still has to decrypt and decode each object.
 func (m *member) list(ctx context.Context, client metadata.Getter, r resource) error {
 	var count int64
@@ -233,8 +234,9 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 	return nil
 }
 
-// readEach reads the objects of a resource one by one, because a single unreadable object fails the
-// whole list. If all of them can be read, it returns listErr.
+// readEach is the fallback for a list request that failed with listErr. A single unreadable object fails a
+// whole list, so readEach reads the objects one at a time and records which are unreadable. If every
+// object turns out to be readable, it returns listErr.
 func (m *member) readEach(ctx context.Context, client metadata.Getter, r resource, listErr error) error {
 	byReason := map[string]*UnreadableObjects{}
 	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.storedName)
@@ -309,7 +311,7 @@ func (m *member) getYAML(
 	return string(text), err
 }
 
-// findResource returns the resource that kind names. If several match, it prefers the shortest API group,
+// findResource returns the resource that kind names. If several match, it prefers the shortest API group
 // so that a core resource wins over a custom resource with the same name.
 func findResource(served map[string]resource, kind string) (resource, bool) {
 	byGroupLength := func(a, b resource) int { return cmp.Compare(len(a.gvr.Group), len(b.gvr.Group)) }

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestStored checks that each key counts toward the resource that kube-apiserver serves it under.
+// TestStored checks that each key counts toward the resource under which kube-apiserver serves it.
 func TestStored(t *testing.T) {
 	m := &member{keyCounts: map[string]int64{}, isCustom: map[string]bool{}}
 	for _, key := range []string{
@@ -18,7 +18,7 @@ func TestStored(t *testing.T) {
 		"/registry/services/specs/default/kubernetes",
 		"/registry/minions/worker",
 		"/registry/deployments/shop/web",
-		"compact_rev_key",
+		"compact_rev_key", // not a Kubernetes object, so not counted
 	} {
 		m.countKey([]byte(key))
 	}
@@ -41,36 +41,41 @@ func TestStored(t *testing.T) {
 	}
 }
 
-// TestReasons classifies errors that were returned by kube-apiserver 1.36.
+// TestReasons checks the classification of real error messages from kube-apiserver 1.36.
 func TestReasons(t *testing.T) {
 	for _, test := range []struct {
+		name  string
 		value string
 		err   string
 		want  string
 	}{
 		{
+			name:  "missing encryption key",
 			value: "k8s:enc:aescbc:v1:a:x",
 			err:   `unable to transform key "/registry/secrets/default/s": no matching key was found for the provided AES transformer`,
 			want:  ReasonEncryption,
 		},
 		{
+			name:  "encrypted value with an unknown version",
 			value: "k8s:enc:aescbc:v1:a:x",
 			err:   `no kind "Secret" is registered for version "v9" in scheme "pkg/runtime/scheme.go:111"`,
 			want:  ReasonUnknownAPI,
 		},
 		{
+			name:  "plain value with an unknown version",
 			value: `{"apiVersion": "apps/v3"}`,
 			err:   `no kind "Deployment" is registered for version "apps/v3" in scheme "pkg/runtime/scheme.go:111"`,
 			want:  ReasonUnknownAPI,
 		},
 		{
+			name:  "garbage",
 			value: "k8s",
 			err:   "illegal base64 data at input byte 0",
 			want:  ReasonUndecodable,
 		},
 	} {
 		if got := reasonOf([]byte(test.value), test.err); got != test.want {
-			t.Errorf("%s: got %s, want %s", test.err, got, test.want)
+			t.Errorf("%s: got %s, want %s", test.name, got, test.want)
 		}
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// removeGenerated removes the fields that Kubernetes generated for the original object, and those that
-// would cause a recreated object to be rejected or deleted. It keeps the status, which the API server
-// ignores unless it is regular data, as in some custom resources.
+// removeGenerated removes the fields that Kubernetes generated for the original object, as well as fields
+// that would cause a recreated object to be rejected or deleted. It keeps the status: the API server
+// usually ignores that field, but some custom resources store regular data in it.
 func removeGenerated(object *unstructured.Unstructured) {
 	switch object.GroupVersionKind().GroupKind().String() {
 	case "Job.batch":
@@ -23,12 +23,12 @@ func removeGenerated(object *unstructured.Unstructured) {
 	case "Pod":
 		removePodPlacement(object)
 	case "PersistentVolume":
-		// Keep the volume reserved for its claim by name only. If it had the UID of a deleted claim,
+		// Keep the volume reserved for its claim by name only. If claimRef had a deleted claim's UID,
 		// Kubernetes would release the volume and possibly delete its data.
 		remove(object, "spec", "claimRef", "uid")
 		remove(object, "spec", "claimRef", "resourceVersion")
 	case "PersistentVolumeClaim":
-		// With these annotations, the claim would be marked as Lost until its volume refers to it.
+		// With these annotations, the claim would be marked as Lost until its volume referred back to it.
 		remove(object, "metadata", "annotations", "pv.kubernetes.io/bind-completed")
 		remove(object, "metadata", "annotations", "pv.kubernetes.io/bound-by-controller")
 	case "Secret":
@@ -42,7 +42,8 @@ func removeGenerated(object *unstructured.Unstructured) {
 		remove(object, "metadata", field)
 	}
 
-	// The API server adds these finalizers during a deletion. If kept, they would affect the next one.
+	// The API server adds these two finalizers during a deletion. If kept, they would affect how the
+	// recreated object is deleted.
 	finalizers := slices.DeleteFunc(object.GetFinalizers(), func(name string) bool {
 		return name == metav1.FinalizerDeleteDependents || name == metav1.FinalizerOrphanDependents
 	})
@@ -67,8 +68,8 @@ func removeJobSelector(job *unstructured.Unstructured) {
 	}
 }
 
-// removeServiceAddresses removes the addresses and ports that the API server allocated, because
-// they may have been given to another Service since. It keeps those that a client chose.
+// removeServiceAddresses removes the addresses and ports that the API server allocated because they may
+// since have been assigned to another Service. It keeps any that a client chose explicitly.
 func removeServiceAddresses(service *unstructured.Unstructured) {
 	address, _, _ := unstructured.NestedString(service.Object, "spec", "clusterIP")
 	headless := address == "None"
@@ -86,6 +87,7 @@ func removeServiceAddresses(service *unstructured.Unstructured) {
 	ports, _ := field.([]any)
 	for _, item := range ports {
 		port, _ := item.(map[string]any)
+		// managedFields identifies each port in the list by its number and protocol.
 		key := fmt.Sprintf(`k:{"port":%d,"protocol":%q}`, port["port"], port["protocol"])
 		if !setByClient(service, "f:ports", key, "f:nodePort") {
 			delete(port, "nodePort")
@@ -93,7 +95,8 @@ func removeServiceAddresses(service *unstructured.Unstructured) {
 	}
 }
 
-// removePodPlacement removes what the scheduler, admission controllers and `kubectl debug` added to a pod.
+// removePodPlacement removes what the scheduler, admission controllers, and `kubectl debug` added to a
+// pod.
 func removePodPlacement(pod *unstructured.Unstructured) {
 	if !setByClient(pod, "f:nodeName") {
 		remove(pod, "spec", "nodeName")
@@ -108,8 +111,8 @@ func removePodPlacement(pod *unstructured.Unstructured) {
 	remove(pod, "spec", "ephemeralContainers")
 }
 
-// removeServiceAccountToken removes the token and the ServiceAccount's UID from a token Secret, so that
-// Kubernetes issues a new token. Kubernetes would delete a Secret that has the UID of a former ServiceAccount.
+// removeServiceAccountToken removes the token and the ServiceAccount's UID from a token Secret so that
+// Kubernetes issues a new token. Kubernetes would delete a Secret that had a former ServiceAccount's UID.
 func removeServiceAccountToken(secret *unstructured.Unstructured) {
 	if secret.Object["type"] != "kubernetes.io/service-account-token" {
 		return

@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// TestRemoveGenerated checks which fields are removed and which are kept. TestKubernetesGet sends
-// such objects to a real API server.
+// TestRemoveGenerated checks which fields are removed and which are kept. TestKubernetesGet checks that a
+// real API server accepts the resulting objects.
 func TestRemoveGenerated(t *testing.T) {
 	for name, test := range map[string]struct {
 		kind   string
@@ -86,7 +86,7 @@ func TestRemoveGenerated(t *testing.T) {
 				pv.kubernetes.io/bound-by-controller: "yes"}}, spec: {volumeName: a}`,
 			want: `metadata: {annotations: {a: b}}, spec: {volumeName: a}`,
 		},
-		"token of a ServiceAccount": {
+		"ServiceAccount token": {
 			kind: "apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token",
 			stored: `metadata: {annotations: {kubernetes.io/service-account.name: a,
 				kubernetes.io/service-account.uid: u}}, data: {token: dA==, namespace: bg==}`,
@@ -110,6 +110,7 @@ func TestRemoveGenerated(t *testing.T) {
 	}
 }
 
+// parseObject builds an object from two fragments of a YAML flow mapping, given without the outer braces.
 func parseObject(t *testing.T, kind, fields string) *unstructured.Unstructured {
 	t.Helper()
 	text, err := yaml.YAMLToJSON([]byte("{" + kind + ", " + fields + "}"))

@@ -24,15 +24,15 @@ const (
 	waitDelay      = 5 * time.Second // how long to wait for the pipes of a killed child to close
 )
 
-// FailedError means that the snapshot cannot be restored. Any other error means that the
-// drill could not run, and says nothing about the snapshot.
+// FailedError means that the snapshot cannot be restored. Any other error means that the drill could not
+// run, so nothing is known about the snapshot.
 type FailedError struct{ error }
 
-// Failed returns a FailedError with a message that is formatted as by fmt.Errorf.
+// Failed formats a message like fmt.Errorf and returns it as a FailedError.
 func Failed(format string, args ...any) error { return &FailedError{fmt.Errorf(format, args...)} }
 
-// ErrTimeout is the cause of a context that was canceled because of --timeout. A timeout counts as a
-// failed drill, whereas any other cancellation means that the drill could not run.
+// ErrTimeout is the context's cancellation cause when --timeout expires. A timeout counts as a failed
+// drill, whereas any other cancellation means that the drill could not run.
 var ErrTimeout = errors.New("exceeded --timeout") //nolint:gochecknoglobals // sentinel
 
 //nolint:gochecknoglobals // never modified
@@ -44,8 +44,8 @@ var (
 )
 
 // Run restores a snapshot in a child process whose working directory is dir. The child keeps lock open
-// until it exits. Run calls onStage at the start of each stage, and returns after the child has exited.
-// It returns a FailedError if the snapshot cannot be restored.
+// until it exits. Run calls onStage at the start of each stage and returns after the child has exited. The
+// error is a FailedError if the snapshot cannot be restored.
 func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func(Stage)) (Result, error) {
 	cmd, err := childCommand(ctx, dir, lock, r)
 	if err != nil {
@@ -54,7 +54,7 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 	var stderr tailBuffer
 	cmd.Stderr = &stderr
 
-	// Nothing is written to stdin. The child only uses it to detect that this process has exited.
+	// Nothing is written to stdin. The child uses the pipe only to detect that this process has exited.
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return Result{}, err
@@ -97,16 +97,16 @@ func childCommand(ctx context.Context, dir string, lock *os.File, r Request) (*e
 	cmd.Env = []string{"GOTRACEBACK=none"} // do not pass on the environment, which may contain secrets
 	cmd.ExtraFiles = []*os.File{lock}
 
-	// Give the child its own process group and kill the whole group at the end, because etcd may make
-	// the child exit at any time and kube-apiserver must not outlive it.
+	// etcd may make the child exit at any time, and kube-apiserver must not outlive the child. Give the
+	// child its own process group so that the whole group can be killed at the end.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = waitDelay
 	return cmd, nil
 }
 
-// toError returns nil if the child completed all stages. Otherwise it returns a FailedError if the snapshot
-// is at fault, and a plain error if the host is.
+// toError returns nil if the child completed all stages. Otherwise, it returns a FailedError if the
+// snapshot is at fault or the drill timed out, and a plain error if the drill could not run.
 func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	if r.Stage == StageEnd {
 		return nil
@@ -137,8 +137,8 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	}
 }
 
-// wasKilled reports whether a process was terminated by an external signal. The kernel sends SIGKILL when it runs
-// out of memory, and systemd sends SIGTERM to all processes of a service that it stops.
+// wasKilled reports whether a process was terminated by an external signal. The kernel sends SIGKILL when
+// it runs out of memory, and systemd sends SIGTERM to all of a service's processes when stopping it.
 func wasKilled(exit error) bool {
 	if exit == nil {
 		return false
@@ -146,8 +146,8 @@ func wasKilled(exit error) bool {
 	return exit.Error() == "signal: killed" || exit.Error() == "signal: terminated"
 }
 
-// exitReason extracts the reason for an exit from the log of etcd or kube-apiserver. It returns only the
-// message and the error, because other log fields may contain keys.
+// exitReason extracts the reason that etcd or kube-apiserver exited from its log. It returns only the
+// message and the error because other log fields may contain keys.
 func exitReason(stderr string) string {
 	var reason string
 	for line := range strings.Lines(stderr) {
@@ -161,9 +161,9 @@ func exitReason(stderr string) string {
 		isJSON := json.Unmarshal([]byte(line), &entry) == nil
 
 		switch {
-		case isJSON && entry.Level != "warn": // etcd logs an error
+		case isJSON && entry.Level != "warn": // an etcd log entry at error level or above
 			reason = strings.Trim(entry.Msg+": "+entry.Error, ": ")
-		case commandFailed: // kube-apiserver logs why it exits
+		case commandFailed: // kube-apiserver's exit message
 			reason = commandErr
 		case reason == "" && panicLine.MatchString(line):
 			reason = line
@@ -183,13 +183,13 @@ func oneLine(text string) string {
 	}, text)
 	text = strings.Join(strings.Fields(text), " ") // collapse runs of spaces
 
-	// Truncating may split the last character, so drop what remains of it.
+	// Truncating may split a multibyte character, so drop any partial character at the end.
 	text = text[:min(len(text), maxReasonBytes)]
 	return strings.ToValidUTF8(text, "")
 }
 
-// tailBuffer is a writer that keeps only the end of its input. It must not embed its buffer, because io.Copy
-// would then call the buffer's ReadFrom method and bypass the limit.
+// tailBuffer is a writer that keeps only the end of its input. The buffer must not be an embedded field,
+// because io.Copy would then call its ReadFrom method and bypass the limit.
 type tailBuffer struct{ buffer bytes.Buffer }
 
 // Write implements io.Writer.

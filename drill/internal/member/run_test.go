@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// TestResult checks that a full disk, a lack of memory, a signal or a canceled context is not blamed on
-// the snapshot, whereas any other exit of etcd is.
+// TestResult checks which failures are blamed on the snapshot. A full disk, a lack of memory, an external
+// signal, and a child that never started are not, but a timeout or any other etcd exit is.
 func TestResult(t *testing.T) {
 	timeout, cancel := context.WithCancelCause(t.Context())
 	cancel(ErrTimeout)
@@ -22,7 +22,7 @@ func TestResult(t *testing.T) {
 	for name, test := range map[string]struct {
 		result      Result
 		ctx         context.Context
-		exit        string // shell command
+		exit        string // shell command that exits the way the child did
 		stderr      string
 		wantFailure string // part of the expected FailedError
 		wantErr     string // part of any other expected error
@@ -30,7 +30,7 @@ func TestResult(t *testing.T) {
 		"success": {
 			result: Result{Stage: StageEnd},
 		},
-		"refused": {
+		"checksum mismatch": {
 			result:      Result{Stage: StageRestore, Failure: "expected sha256"},
 			wantFailure: "restore: expected sha256",
 		},
@@ -38,13 +38,13 @@ func TestResult(t *testing.T) {
 			result:  Result{Stage: StageRestore, Failure: "write x: no space left on device", SystemFailure: true},
 			wantErr: "no space left",
 		},
-		"full disk log": {
+		"full disk in the log": {
 			result:  starting,
 			exit:    "exit 1",
 			stderr:  `{"level":"panic","msg":"x","error":"no space left on device"}`,
 			wantErr: "no space left",
 		},
-		"fatal": {
+		"fatal log entry": {
 			result:      starting,
 			exit:        "exit 1",
 			stderr:      `{"level":"fatal","msg":"failed to find revision pair","key":"c2VjcmV0","error":"none"}` + "\ngoroutine 1:",
@@ -56,13 +56,13 @@ func TestResult(t *testing.T) {
 			stderr:      "panic: page \x1b[31m\xff already freed\n\ngoroutine 1:",
 			wantFailure: "already freed",
 		},
-		"fault": {
+		"segmentation fault": {
 			result:      starting,
 			exit:        "kill -SEGV $$",
 			stderr:      "unexpected fault address 0x7f\nfatal error: fault",
 			wantFailure: "unexpected fault address",
 		},
-		"memory": {
+		"out of memory": {
 			result:  starting,
 			exit:    "exit 2",
 			stderr:  "fatal error: runtime: out of memory",
@@ -79,12 +79,12 @@ func TestResult(t *testing.T) {
 			exit:        "kill -KILL $$",
 			wantFailure: ErrTimeout.Error(),
 		},
-		"timeout before": {
+		"timeout before the first stage": {
 			ctx:     timeout,
 			exit:    "kill -KILL $$",
 			wantErr: ErrTimeout.Error(),
 		},
-		"no child": {
+		"child did not start": {
 			exit:    "exit 2",
 			stderr:  "usage",
 			wantErr: "did not start",
@@ -96,7 +96,8 @@ func TestResult(t *testing.T) {
 
 		exit := exec.CommandContext(t.Context(), "sh", "-c", test.exit).Run()
 		err := test.result.toError(test.ctx, exit, test.stderr)
-		if test.wantFailure+test.wantErr == "" {
+		wantText := test.wantFailure + test.wantErr // at most one of the two is set
+		if wantText == "" {
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -105,8 +106,9 @@ func TestResult(t *testing.T) {
 
 		_, failed := errors.AsType[*FailedError](err)
 		text := fmt.Sprint(err)
-		if failed != (test.wantFailure != "") || !strings.Contains(text, test.wantFailure+test.wantErr) {
-			t.Errorf("%s: got %q (FailedError: %t), want %q", name, text, failed, test.wantFailure+test.wantErr)
+		wantFailed := test.wantFailure != ""
+		if failed != wantFailed || !strings.Contains(text, wantText) {
+			t.Errorf("%s: got %q (FailedError: %t), want %q", name, text, failed, wantText)
 		}
 		if strings.Contains(text, "\x1b") || !utf8.ValidString(text) || strings.Contains(text, "c2VjcmV0") {
 			t.Errorf("%s: control characters or a secret in %q", name, text)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package workdir manages the private directory in which a drill keeps its copy of a cluster's data.
-// A drill removes its own directory when it finishes. If a drill is killed, the next one removes
-// the directory instead.
+// Package workdir manages the private directory in which a drill keeps its copy of a cluster's data. A
+// drill removes its own directory when it finishes. If a drill is killed, the next drill removes the
+// leftover directory.
 package workdir
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/internal/disk"
 )
 
-// prefix starts the name of every working directory. It is specific enough not to match anything else.
+// prefix begins every working directory's name. It is specific enough not to match unrelated files.
 const prefix = "etcd_restore_drill.tmp-"
 
 // Dir is a working directory that belongs to a single drill.
@@ -31,7 +31,8 @@ type Dir struct {
 	Lock *os.File
 }
 
-// New creates and locks a working directory in parent, after removing those left by killed drills.
+// New removes the directories that killed drills left in parent, and then creates and locks a new working
+// directory there.
 func New(parent string, log *slog.Logger) (*Dir, error) {
 	parent, err := filepath.Abs(parent)
 	if err != nil {
@@ -50,7 +51,8 @@ func New(parent string, log *slog.Logger) (*Dir, error) {
 	return &Dir{Path: path, Lock: dir}, nil
 }
 
-// lock opens a directory without following symbolic links, and takes an exclusive flock on it.
+// lock opens a directory without following symbolic links and takes an exclusive flock on it. flags holds
+// additional flock flags, such as LOCK_NB.
 func lock(path string, flags int) (*os.File, error) {
 	dir, err := os.OpenFile(path, unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -71,7 +73,7 @@ func (d *Dir) Free() (int64, error) {
 	return int64(space.FreeBytes), nil
 }
 
-// Remove removes the directory and its contents, and releases the lock.
+// Remove deletes the directory and its contents and releases the lock.
 func (d *Dir) Remove() error {
 	err := os.RemoveAll(d.Path)
 	if err != nil {
@@ -80,8 +82,8 @@ func (d *Dir) Remove() error {
 	return errors.Join(err, d.Lock.Close())
 }
 
-// removeLeftovers removes the directories left by this user's killed drills. Errors are only logged: if the
-// leftovers take up too much space, the later check for free space fails.
+// removeLeftovers removes the directories left by this user's killed drills. It only logs errors because
+// the later free space check will fail if the leftovers take up too much room.
 func removeLeftovers(parent string, log *slog.Logger) {
 	entries, err := os.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // New reports a missing parent
@@ -96,7 +98,7 @@ func removeLeftovers(parent string, log *slog.Logger) {
 
 		path := filepath.Join(parent, entry.Name())
 		dir, err := lock(path, unix.LOCK_NB)
-		if err != nil { // a drill is using it
+		if err != nil { // a running drill holds the lock
 			continue
 		}
 

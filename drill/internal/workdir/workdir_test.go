@@ -42,14 +42,14 @@ func writeData(t *testing.T, path string) {
 		os.WriteFile(filepath.Join(path, "member", "db"), []byte("secret"), 0o600))
 }
 
-// TestLeftovers checks that a drill removes the directory of a killed drill, but not one that is in use.
+// TestLeftovers checks that a drill removes a killed drill's directory but not a directory that is in use.
 func TestLeftovers(t *testing.T) {
 	parent := t.TempDir()
 	used := newDir(t, parent)
 	killed := newDir(t, parent)
 	writeData(t, used.Path)
 	writeData(t, killed.Path)
-	must(t, killed.Lock.Close())
+	must(t, killed.Lock.Close()) // killing a drill releases its lock
 
 	d := newDir(t, parent)
 	want := []string{filepath.Base(used.Path), filepath.Base(d.Path)}
@@ -64,28 +64,28 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// TestForeign checks that a drill only removes directories that were created by the same user's drills.
+// TestForeign checks that a drill removes only directories created by the same user's drills.
 func TestForeign(t *testing.T) {
 	parent := t.TempDir()
 	outside := t.TempDir()
 	path := func(name string) string { return filepath.Join(parent, name) }
 
+	// The leftover must be removed without following the link that it contains.
+	const leftover = prefix + "7"
 	writeData(t, outside)
-	writeData(t, path("etcd"))
-	writeData(t, path("etcd_restore_drill-5"))
-	writeData(t, path(prefix+"7"))
-	must(t,
-		os.WriteFile(path(prefix+"1"), nil, 0o600),
-		os.Symlink(outside, path(prefix+"2")),
-		os.Symlink(outside, path(prefix+"7/link")))
+	writeData(t, path(leftover))
+	must(t, os.Symlink(outside, path(leftover+"/link")))
 
-	want := fileNames(t, parent)
-	if os.Geteuid() == 0 {
+	// Everything else must be kept.
+	writeData(t, path("etcd"))                          // unrelated name
+	writeData(t, path("etcd_restore_drill-5"))          // similar name
+	must(t, os.WriteFile(path(prefix+"1"), nil, 0o600)) // regular file
+	must(t, os.Symlink(outside, path(prefix+"2")))      // symbolic link
+	if os.Geteuid() == 0 {                              // only root can create another user's directory
 		writeData(t, path(prefix+"8"))
 		must(t, os.Chown(path(prefix+"8"), 1, 1))
-		want = fileNames(t, parent)
 	}
-	want = slices.DeleteFunc(want, func(name string) bool { return name == prefix+"7" })
+	want := slices.DeleteFunc(fileNames(t, parent), func(name string) bool { return name == leftover })
 
 	must(t, newDir(t, parent).Remove())
 	if after := fileNames(t, parent); !slices.Equal(after, want) || len(fileNames(t, outside)) != 1 {
