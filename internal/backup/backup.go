@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package backup finds the snapshots of a cluster and verifies that they can be restored. It never
+// Package backup finds a cluster's snapshots and verifies that they can be restored. It never
 // writes to the location where they are stored.
 package backup
 
@@ -21,7 +21,7 @@ import (
 )
 
 // DefaultPattern is the default pattern for snapshot file names. With this pattern, a store also
-// accepts files with other names if their content starts like a snapshot.
+// accepts files with other names if they begin with a snapshot header.
 const DefaultPattern = "*.db"
 
 // Config configures a store.
@@ -43,13 +43,13 @@ type Store struct {
 	bucket  *bucket        // nil for local files
 	zone    *time.Location // time zone of the timestamps in file names
 
-	// Each slot is occupied while its operation is running. See runInSlot.
+	// Each slot is a semaphore that lets one operation of its kind run at a time. See runInSlot.
 	listSlot   chan struct{}
 	verifySlot chan struct{}
 	drillSlot  chan struct{}
 
-	// sniffed caches whether a file that does not match the pattern is a snapshot. Only the running
-	// listing may access it.
+	// sniffed caches, for files that do not match the pattern, whether they look like snapshots. Only
+	// the holder of listSlot may access the map.
 	sniffed map[string]bool
 
 	mu          sync.Mutex
@@ -62,7 +62,7 @@ type Store struct {
 	change      *usage.Usage          // difference from the previous snapshot, or nil
 }
 
-// Open returns the backup stores of a cluster. It does not access them yet.
+// Open returns a cluster's backup stores without accessing them.
 func Open(c config.Cluster, log *slog.Logger) ([]*Store, error) {
 	var stores []*Store
 	for _, b := range c.Backups {
@@ -191,8 +191,9 @@ const (
 // errChanged means that a file has changed since it was listed.
 var errChanged = errors.New("the file changed while it was being read")
 
-// runInSlot runs f in a goroutine and waits until f returns or ctx is done. On an unavailable network file
-// system, f may never return. The slot stays occupied while f runs, so at most one goroutine can get stuck.
+// runInSlot runs f in a goroutine and waits until f returns or ctx is done. If a network file system
+// is unavailable, f may never return. The slot stays occupied while f runs, so at most one goroutine per
+// slot can get stuck.
 func runInSlot[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) (T, error) {
 	type result struct {
 		value T

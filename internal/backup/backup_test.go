@@ -43,8 +43,18 @@ import (
 	"github.com/etcdops/etcdops/internal/limit"
 )
 
-// etcdSnapshot returns a snapshot of etcd 3.7.3 that contains 40 events and 11 pods. It is at
-// revision 84 and was compacted at revision 75.
+// These constants describe the snapshot that etcdSnapshot returns.
+const (
+	snapshotPageSize        = 4096
+	snapshotMetaBytes       = metaPages * snapshotPageSize // total size of the meta pages
+	snapshotPods            = 11
+	snapshotEvents          = 40
+	snapshotKeys            = snapshotPods + snapshotEvents
+	snapshotRevision        = 84
+	snapshotCompactRevision = 75
+)
+
+// etcdSnapshot returns a real snapshot that was taken from etcd 3.7.3.
 func etcdSnapshot(t *testing.T) []byte {
 	t.Helper()
 
@@ -101,7 +111,8 @@ func zipped(content []byte) []byte {
 	return b.Bytes()
 }
 
-// tarred returns a tar archive that also contains the database file from a data directory.
+// tarred returns a tar archive that contains the snapshot, preceded by a certificate and a data
+// directory's database file, both of which must be skipped.
 func tarred(content []byte) []byte {
 	var b bytes.Buffer
 	archive := tar.NewWriter(&b)
@@ -117,7 +128,7 @@ func tarred(content []byte) []byte {
 	return b.Bytes()
 }
 
-// withChecksum appends a correct checksum to a damaged database, as a member would.
+// withChecksum appends a correct checksum to a database, as a member does even if the database is damaged.
 func withChecksum(database []byte) []byte {
 	sum := sha256.Sum256(database)
 	return slices.Concat(database, sum[:])
@@ -130,7 +141,7 @@ func withFlippedBit(content []byte) []byte {
 	return content
 }
 
-// fixture is a store for a temporary directory, with a fake clock.
+// fixture is a store backed by a temporary directory and a fake clock.
 type fixture struct {
 	*testing.T
 	dir   string
@@ -139,6 +150,7 @@ type fixture struct {
 	store *Store
 }
 
+// newFixture returns a fixture with verification enabled. cfg.Path is appended to the temporary directory.
 func newFixture(t *testing.T, cfg Config) *fixture {
 	t.Helper()
 
@@ -158,7 +170,7 @@ func newFixture(t *testing.T, cfg Config) *fixture {
 
 func (f *fixture) path(name string) string { return filepath.Join(f.dir, name) }
 
-// write creates a file that was last modified age ago.
+// write creates a file and backdates its modification time by age.
 func (f *fixture) write(name string, content []byte, age time.Duration) {
 	f.Helper()
 
@@ -168,8 +180,8 @@ func (f *fixture) write(name string, content []byte, age time.Duration) {
 	must(f.T, os.Chtimes(f.path(name), modified, modified))
 }
 
-// refresh lists and verifies the store. It returns the status, the names of the newest and the valid
-// file, and the space-separated problem reasons.
+// refresh lists and verifies the store. It returns the status, the names of the newest file and the
+// newest valid file, and the problem reasons separated by spaces.
 func (f *fixture) refresh() (r StoreStatus, newest, valid, problems string) {
 	f.Helper()
 	must(f.T, f.store.Refresh(f.Context()))
@@ -188,7 +200,7 @@ func (f *fixture) refresh() (r StoreStatus, newest, valid, problems string) {
 	return r, newest, valid, strings.TrimSpace(problems)
 }
 
-// refreshAndExpect refreshes the store and stops the test unless the results are as given.
+// refreshAndExpect calls refresh and stops the test unless the results match the arguments.
 func (f *fixture) refreshAndExpect(newest, valid, problems string) StoreStatus {
 	f.Helper()
 
@@ -200,6 +212,7 @@ func (f *fixture) refreshAndExpect(newest, valid, problems string) StoreStatus {
 	return r
 }
 
+// TestContents checks that a snapshot yields the same contents in every file format.
 func TestContents(t *testing.T) {
 	scratch := t.TempDir()
 	good := etcdSnapshot(t)
@@ -227,18 +240,22 @@ func TestContents(t *testing.T) {
 		}
 
 		c := v.Contents
-		hasRevisions := c.Revision == 84 && c.StartRevision == 84 && c.CompactRevision == 75
-		if !hasRevisions || c.Keys != 51 || c.StorageVersion != "3.7.0" {
+		hasRevisions := c.Revision == snapshotRevision && c.StartRevision == snapshotRevision &&
+			c.CompactRevision == snapshotCompactRevision
+		if !hasRevisions || c.Keys != snapshotKeys || c.StorageVersion != "3.7.0" {
 			t.Errorf("%s: unexpected contents %+v", name, c)
 		}
 
-		resources := r.Usage.Tables(9)[0].Rows
+		const maxRows = 9 // enough for all resources
+		resources := r.Usage.Tables(maxRows)[0].Rows
 		if len(resources) != 2 {
 			t.Fatalf("%s: got resources %+v, want pods and events", name, resources)
 		}
 		pods := resources[0]
 		events := resources[1]
-		if pods.Name != "pods" || pods.Keys != 11 || pods.Bytes < 22000 || events.Keys != 40 {
+		const minPodBytes = 2000
+		hasPods := pods.Name == "pods" && pods.Keys == snapshotPods && pods.Bytes >= snapshotPods*minPodBytes
+		if !hasPods || events.Keys != snapshotEvents {
 			t.Errorf("%s: unexpected resources %+v", name, resources)
 		}
 	}
@@ -249,7 +266,7 @@ func TestContents(t *testing.T) {
 	}
 }
 
-// TestChange checks that the contents of a backup are compared with those of the previous one.
+// TestChange checks that a backup's space usage is compared with the previous backup's.
 func TestChange(t *testing.T) {
 	f := newFixture(t, Config{})
 	pod := record{revision: 2, key: "/registry/pods/shop/a", version: 1}
@@ -270,7 +287,7 @@ func TestChange(t *testing.T) {
 	}
 }
 
-// TestPlainCopy checks that a copied database file is invalid, but that its contents are still reported.
+// TestPlainCopy checks that a copied database file is invalid but still has its contents reported.
 func TestPlainCopy(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	good := etcdSnapshot(t)
@@ -284,14 +301,14 @@ func TestPlainCopy(t *testing.T) {
 		if v.Valid() || v.Problem.Reason != ReasonNoChecksum {
 			t.Errorf("got %+v, want a missing checksum", v)
 		}
-		if v.Contents == nil || v.Contents.Keys != 51 {
-			t.Errorf("got contents %+v, want 51 keys", v.Contents)
+		if v.Contents == nil || v.Contents.Keys != snapshotKeys {
+			t.Errorf("got contents %+v, want %d keys", v.Contents, snapshotKeys)
 		}
 	}
 }
 
 // TestWithoutScratch checks that a compressed file counts toward the backup age while there is nowhere
-// to unpack it, but only becomes valid once it has been unpacked.
+// to unpack it, but becomes valid only after it has been unpacked.
 func TestWithoutScratch(t *testing.T) {
 	directory := filepath.Join(t.TempDir(), "scratch")
 	f := newFixture(t, Config{ScratchDirectory: directory})
@@ -305,6 +322,7 @@ func TestWithoutScratch(t *testing.T) {
 	f.now = f.now.Add(minBackoff)
 	f.refreshAndExpect("a.db", "a.db", "")
 
+	// A scratch file that runs out of space records the error but keeps accepting writes.
 	full := newScratch(directory)
 	defer full.Close()
 	full.remaining = 10
@@ -318,7 +336,7 @@ func TestWithoutScratch(t *testing.T) {
 func TestUnsupportedFormat(t *testing.T) {
 	const zstdWithHugeWindow = "\x28\xb5\x2f\xfd\x00\xa0\x09\x00\x00x"
 
-	for _, content := range []string{"\xfd7zXZ\x00 and more", zstdWithHugeWindow} {
+	for _, content := range []string{xzMagic + " and more", zstdWithHugeWindow} {
 		f := newFixture(t, Config{})
 		f.write("a.db", []byte(content), time.Hour)
 
@@ -328,8 +346,14 @@ func TestUnsupportedFormat(t *testing.T) {
 	}
 }
 
+// TestInvalid checks that each kind of damage is reported with the right reason, and that the store falls
+// back to an older snapshot.
 func TestInvalid(t *testing.T) {
 	good := etcdSnapshot(t)
+	database := good[:len(good)-sha256.Size]
+	withoutLastPage := database[:len(database)-snapshotPageSize]
+	zeroedAfterMeta := slices.Concat(database[:snapshotMetaBytes], make([]byte, len(database)-snapshotMetaBytes))
+
 	tests := map[string]struct {
 		content []byte
 		reason  string
@@ -337,23 +361,23 @@ func TestInvalid(t *testing.T) {
 		"empty":                         {content: nil, reason: ReasonEmpty},
 		"text":                          {content: bytes.Repeat([]byte("text"), 5000), reason: ReasonNotSnapshot},
 		"zeros":                         {content: gzipped(make([]byte, 1<<20)), reason: ReasonNotSnapshot},
-		"shorter than a header":         {content: good[:17], reason: ReasonNotSnapshot},
+		"shorter than a header":         {content: good[:headerSize+1], reason: ReasonNotSnapshot},
 		"only a header":                 {content: good[:25], reason: ReasonTruncated},
 		"truncated":                     {content: good[:len(good)/2+1], reason: ReasonTruncated},
-		"truncated at a page boundary":  {content: good[:8192], reason: ReasonTruncated},
-		"truncated to a plausible size": {content: good[:8192+32], reason: ReasonTruncated},
+		"truncated at a page boundary":  {content: good[:snapshotMetaBytes], reason: ReasonTruncated},
+		"truncated to a plausible size": {content: good[:snapshotMetaBytes+sha256.Size], reason: ReasonTruncated},
 		"truncated in the checksum":     {content: good[:len(good)-1], reason: ReasonTruncated},
-		"missing checksum":              {content: good[:len(good)-sha256.Size], reason: ReasonNoChecksum},
+		"missing checksum":              {content: database, reason: ReasonNoChecksum},
 		"flipped bit":                   {content: withFlippedBit(good), reason: ReasonChecksum},
 		"flipped bit in a zip archive":  {content: zipped(withFlippedBit(good)), reason: ReasonChecksum},
-		"truncated by the member":       {content: withChecksum(good[:len(good)-sha256.Size-4096]), reason: ReasonTruncated},
+		"truncated by the member":       {content: withChecksum(withoutLastPage), reason: ReasonTruncated},
 		"first page zeroed": {
-			content: withChecksum(slices.Concat(make([]byte, 4096), good[4096:len(good)-sha256.Size])),
+			content: withChecksum(slices.Concat(make([]byte, snapshotPageSize), database[snapshotPageSize:])),
 			reason:  ReasonDamaged,
 		},
-		"size is not a whole page": {content: withChecksum(good[:len(good)-31]), reason: ReasonTruncated},
+		"size is not a whole page": {content: withChecksum(good[:len(database)+1]), reason: ReasonTruncated},
 		"damaged database in a zip archive": {
-			content: zipped(withChecksum(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))),
+			content: zipped(withChecksum(zeroedAfterMeta)),
 			reason:  ReasonDamaged,
 		},
 		"truncated gzip": {content: gzipped(good)[:1000], reason: ReasonDecompress},
@@ -384,19 +408,20 @@ func TestGrowing(t *testing.T) {
 	f.write("old.db", good, time.Hour)
 	f.refreshAndExpect("old.db", "old.db", "")
 
-	reserved := make([]byte, len(good)) // as written by a tool that preallocates the space
-	copy(reserved, good[:9000])
-	for _, content := range [][]byte{nil, good[:1000], good[:4096], good[:8192+32], reserved} {
+	preallocated := make([]byte, len(good)) // has its final size, but only the first bytes are written
+	copy(preallocated, good[:9000])
+	plausibleSize := good[:snapshotMetaBytes+sha256.Size]
+	for _, content := range [][]byte{nil, good[:1000], good[:snapshotPageSize], plausibleSize, preallocated} {
 		f.write("new.db", content, 0)
 		f.refreshAndExpect("old.db", "old.db", "")
-		f.now = f.now.Add(9 * time.Second)
+		f.now = f.now.Add(shortSettleTime - time.Second)
 		f.refreshAndExpect("old.db", "old.db", "")
 	}
 
 	f.write("new.db", good, 0)
 	f.refreshAndExpect("new.db", "new.db", "")
 
-	f.write("newer.db", good[:4096], 0)
+	f.write("newer.db", good[:snapshotPageSize], 0)
 	f.refreshAndExpect("new.db", "new.db", "")
 	f.now = f.now.Add(settleTime)
 	f.refreshAndExpect("newer.db", "new.db", ReasonTruncated) // the copy never finished
@@ -411,7 +436,7 @@ func TestLeftovers(t *testing.T) {
 	for _, path := range []string{"", "/*"} {
 		f := newFixture(t, Config{Path: path, Glob: path != ""})
 		for _, name := range leftovers {
-			f.write(name, etcdSnapshot(t)[:4096], time.Hour)
+			f.write(name, etcdSnapshot(t)[:snapshotPageSize], time.Hour)
 		}
 
 		r := f.refreshAndExpect("", "", ReasonNoMatch)
@@ -425,7 +450,7 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// TestOtherNames covers k3s, RKE2, Bitnami and Talos, whose snapshot names do not end in .db.
+// TestOtherNames covers k3s, RKE2, Bitnami, and Talos, whose snapshot names do not end in .db.
 func TestOtherNames(t *testing.T) {
 	good := etcdSnapshot(t)
 	files := map[string][]byte{
@@ -446,6 +471,7 @@ func TestOtherNames(t *testing.T) {
 			t.Errorf("%s: got %d files, want 1", name, r.Files)
 		}
 
+		// With a custom pattern, files are not recognized by their content.
 		f = newFixture(t, Config{Pattern: "prod-*.db"})
 		f.write(name, content, time.Hour)
 		r := f.refreshAndExpect("", "", ReasonNoMatch)
@@ -481,21 +507,24 @@ func TestOddEntries(t *testing.T) {
 	}
 }
 
-// TestLinks checks that symlinks are followed within the store, and reported if they lead outside it.
+// TestLinks checks that a symlink is followed if it stays within the store and is reported otherwise.
 func TestLinks(t *testing.T) {
 	outside := newFixture(t, Config{})
 	outside.write("a.db", etcdSnapshot(t), time.Hour)
 
+	// A file links to a location outside the store.
 	f := newFixture(t, Config{})
 	must(t, os.Symlink(outside.path("a.db"), f.path("a.db")))
 	if r := f.refreshAndExpect("", "", ReasonLink); !r.Partial() {
 		t.Error("the store is reported as empty")
 	}
 
+	// A directory links to a location outside the store.
 	f = newFixture(t, Config{Path: "/*/*.db", Glob: true})
 	must(t, os.Symlink(outside.dir, f.path("node1")))
 	f.refreshAndExpect("", "", ReasonLink)
 
+	// A file links into a hidden directory, as in a Kubernetes volume.
 	f = newFixture(t, Config{})
 	f.write("..data/a.db", etcdSnapshot(t), time.Hour)
 	must(t, os.Symlink("..data/a.db", f.path("a.db")))
@@ -507,7 +536,7 @@ func TestLinks(t *testing.T) {
 	must(t, f.store.Refresh(t.Context()))
 	must(t, os.Remove(f.path("a.db")), os.Symlink(outside.path("a.db"), f.path("a.db")))
 	if f.store.Verify(t.Context()) {
-		t.Error("a file outside of the store was read")
+		t.Error("a file outside the store was read")
 	}
 
 	// The configured path itself may be a symlink.
@@ -533,31 +562,38 @@ func TestKinds(t *testing.T) {
 	}
 }
 
+// TestPlaces checks which files are found for various combinations of path and pattern.
 func TestPlaces(t *testing.T) {
 	good := etcdSnapshot(t)
-	tests := []struct {
+	tests := map[string]struct {
 		cfg    Config
 		file   string
-		newest string
+		newest string // empty if the file must be ignored
 	}{
-		{cfg: Config{Path: "/latest"}, file: "latest", newest: "latest"}, // a single file that each backup overwrites
-		{cfg: Config{Path: "/*/*.db", Glob: true}, file: "node1/a.db", newest: "node1/a.db"},
-		{cfg: Config{Path: "/*/*.db", Glob: true}, file: "a.db", newest: ""},
-		{cfg: Config{Path: "/.//*.db", Glob: true}, file: "a.db", newest: "a.db"},
-		{cfg: Config{Pattern: "etcd-*.db"}, file: "etcd-1.db", newest: "etcd-1.db"},
-		{cfg: Config{}, file: "prod/etcd/2026/12/25/10/snapshot", newest: "prod/etcd/2026/12/25/10/snapshot"},
-		{cfg: Config{}, file: "etcd-2026-12-25/member/snap/db", newest: ""},
-		{cfg: Config{Pattern: "*/etcd.backup.gz"}, file: "1/etcd.backup.gz", newest: "1/etcd.backup.gz"},
-		{cfg: Config{Pattern: "./*.db"}, file: "a.db", newest: "a.db"},
+		"single file":             {cfg: Config{Path: "/latest"}, file: "latest", newest: "latest"},
+		"glob":                    {cfg: Config{Path: "/*/*.db", Glob: true}, file: "node1/a.db", newest: "node1/a.db"},
+		"glob at another depth":   {cfg: Config{Path: "/*/*.db", Glob: true}, file: "a.db", newest: ""},
+		"glob with extra slashes": {cfg: Config{Path: "/.//*.db", Glob: true}, file: "a.db", newest: "a.db"},
+		"custom pattern":          {cfg: Config{Pattern: "etcd-*.db"}, file: "etcd-1.db", newest: "etcd-1.db"},
+		"nested directories":      {file: "prod/etcd/2026/12/25/10/snapshot", newest: "prod/etcd/2026/12/25/10/snapshot"},
+		"data directory":          {file: "etcd-2026-12-25/member/snap/db", newest: ""},
+		"pattern with a slash": {
+			cfg:    Config{Pattern: "*/etcd.backup.gz"},
+			file:   "1/etcd.backup.gz",
+			newest: "1/etcd.backup.gz",
+		},
+		"top-level pattern": {cfg: Config{Pattern: "./*.db"}, file: "a.db", newest: "a.db"},
 	}
 
-	for _, c := range tests {
-		f := newFixture(t, c.cfg)
-		f.write(c.file, good, time.Hour)
-
-		f.refreshAndExpect(c.newest, c.newest, "")
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, test.cfg)
+			f.write(test.file, good, time.Hour)
+			f.refreshAndExpect(test.newest, test.newest, "")
+		})
 	}
 
+	// A top-level pattern does not match files in subdirectories.
 	f := newFixture(t, Config{Pattern: "./*.db"})
 	f.write("other/a.db", good, time.Hour)
 	f.refreshAndExpect("", "", ReasonNoMatch)
@@ -591,6 +627,7 @@ func TestTimeFromName(t *testing.T) {
 		}
 	}
 
+	// A file without a timestamp in its name is reported and does not count as the newest backup.
 	f := newFixture(t, Config{TimeFromName: "20060102"})
 	f.write("etcd-20261123.db", etcdSnapshot(t), time.Hour)
 	f.now = want.Add(time.Hour)
@@ -602,7 +639,7 @@ func TestTimeFromName(t *testing.T) {
 	}
 }
 
-// TestTimeZone checks time_zone. Without it, a new backup east of Greenwich seems to be from the future.
+// TestTimeZone checks that a backup named in Tokyo time appears to be from the future unless time_zone is set.
 func TestTimeZone(t *testing.T) {
 	for zone, wantValid := range map[string]bool{"Asia/Tokyo": true, "UTC": false} {
 		f := newFixture(t, Config{TimeFromName: "2006-01-02_15:04", TimeZone: zone})
@@ -620,7 +657,7 @@ func TestTimeZone(t *testing.T) {
 	}
 }
 
-// TestPassingFailure checks that a temporarily unreadable file is not invalid, and is read again later.
+// TestPassingFailure checks that a temporarily unreadable file is not marked invalid and is read again later.
 func TestPassingFailure(t *testing.T) {
 	f := newFixture(t, Config{})
 	f.write("a.db", etcdSnapshot(t), time.Hour)
@@ -638,8 +675,8 @@ func TestPassingFailure(t *testing.T) {
 	f.refreshAndExpect("a.db", "a.db", "")
 }
 
-// TestChangedWhileRead checks that there is no result for a file that changes after its checksum has
-// been verified and before its pages are read.
+// TestChangedWhileRead checks that verification returns errChanged if a file changes after its checksum
+// is computed but before its pages are read.
 func TestChangedWhileRead(t *testing.T) {
 	good := etcdSnapshot(t)
 	changes := map[string]func(path string) error{
@@ -671,7 +708,7 @@ func TestChangedWhileRead(t *testing.T) {
 // TestMemory checks that verifying a 300 MiB snapshot allocates only a few MiB.
 func TestMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.db.gz")
-	padding := bytes.Repeat(gzipped(make([]byte, 1<<20)), 300)
+	padding := bytes.Repeat(gzipped(make([]byte, 1<<20)), 300) // concatenated gzip streams are read as one
 	must(t, os.WriteFile(path, slices.Concat(gzipped(etcdSnapshot(t)), padding), 0o600))
 
 	var before, after runtime.MemStats
@@ -700,7 +737,7 @@ func (b *faultyBucket) Get(ctx context.Context, name string) (io.ReadCloser, err
 	return io.NopCloser(r), err
 }
 
-// newObjectStore returns a store that reads the objects below a prefix.
+// newObjectStore returns a store that reads the objects under a prefix.
 func newObjectStore(t *testing.T, objects bucketReader, prefix string) *Store {
 	t.Helper()
 
@@ -716,8 +753,8 @@ func newObjectStore(t *testing.T, objects bucketReader, prefix string) *Store {
 	return s
 }
 
-// TestLimit lets three stores share a single turn. The first one hangs and must give up its turn. The
-// others make slow progress for longer than maxReadStall and must keep theirs.
+// TestLimit makes three stores share a single turn. The first store hangs and must give up its turn. The
+// other two make slow progress for longer than maxReadStall and must keep their turns.
 func TestLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		snapshot := etcdSnapshot(t)
@@ -725,7 +762,7 @@ func TestLimit(t *testing.T) {
 		turns := limit.New(1)
 		start := time.Now()
 
-		var began [3]time.Duration
+		var began [3]time.Duration // when each store started its download
 		var stores sync.WaitGroup
 		for i := range began {
 			objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket()}
@@ -744,8 +781,9 @@ func TestLimit(t *testing.T) {
 			must(t, s.Refresh(t.Context()))
 
 			stores.Go(func() {
-				if valid := s.Verify(t.Context()); valid != (i > 0) {
-					t.Errorf("store %d: Verify returned %t, want %t", i, valid, !valid)
+				wantValid := i > 0
+				if valid := s.Verify(t.Context()); valid != wantValid {
+					t.Errorf("store %d: Verify returned %t, want %t", i, valid, wantValid)
 				}
 			})
 			synctest.Wait()
@@ -793,6 +831,7 @@ func TestFaultyDownloads(t *testing.T) {
 	}
 
 	for description, fault := range faults {
+		// The first name matches the pattern. The second does not, so the listing already has to download it.
 		for _, name := range []string{"a.db", "1/etcd.backup"} {
 			t.Run(description+" "+name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
@@ -802,7 +841,7 @@ func TestFaultyDownloads(t *testing.T) {
 
 					s := newObjectStore(t, objects, "/prod/")
 
-					_ = s.Refresh(t.Context()) // the error is checked in the status
+					_ = s.Refresh(t.Context()) // the error is checked through Status below
 					s.Verify(t.Context())
 					r := s.Status()
 					isVerified := r.Newest != nil && r.Newest.Verification != nil
@@ -857,6 +896,8 @@ func fakeGCS(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// TestGCS checks that the GCS client authenticates with a service account and can list, stat, and download
+// objects.
 func TestGCS(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(fakeGCS))
 	defer server.Close()
@@ -906,30 +947,42 @@ func TestGCS(t *testing.T) {
 // TestErrorsHideSecrets checks that errors about an object store configuration do not leak credentials.
 func TestErrorsHideSecrets(t *testing.T) {
 	const secret = "hunter2"
-	tests := []struct {
+	tests := map[string]struct {
 		provider string
 		config   string
 		want     string
 	}{
-		{provider: "S4", config: "bucket: b", want: `objstore: type: unknown type "S4"`},
-		{provider: "S3", config: "bucket: b", want: "objstore: config: no s3 endpoint"},
-		{provider: "S3", config: "{bucket: b, endpoint: e, secret_key:" + secret + "}", want: "field secret_key not found"},
-		{provider: "S3", config: "{bucket: b, endpoint: e, insecure: " + secret + "}", want: "objstore: config: "},
-		{
+		"unknown provider": {provider: "S4", config: "bucket: b", want: `objstore: type: unknown type "S4"`},
+		"missing endpoint": {provider: "S3", config: "bucket: b", want: "objstore: config: no s3 endpoint"},
+		"missing bucket":   {provider: "GCS", config: "service_account: x", want: "bucket is required"},
+		"no space after the colon": {
+			provider: "S3",
+			config:   "{bucket: b, endpoint: e, secret_key:" + secret + "}",
+			want:     "field secret_key not found",
+		},
+		"secret in a boolean field": {
+			provider: "S3",
+			config:   "{bucket: b, endpoint: e, insecure: " + secret + "}",
+			want:     "objstore: config: ",
+		},
+		"key is not base64": {
 			provider: "AZURE",
 			config:   "{container: c, storage_account: a, storage_account_key: '" + secret + "!'}",
 			want:     "objstore: config: ",
 		},
-		{provider: "GCS", config: "{bucket: b, service_account: [" + secret + "]}", want: "objstore: config: "},
-		{provider: "GCS", config: "service_account: x", want: "bucket is required"},
+		"secret in a list": {
+			provider: "GCS",
+			config:   "{bucket: b, service_account: [" + secret + "]}",
+			want:     "objstore: config: ",
+		},
 	}
 
-	for _, c := range tests {
-		_, err := New(Config{ObjStore: &config.ObjStore{Type: c.provider, Config: []byte(c.config)}}, nil)
+	for name, test := range tests {
+		_, err := New(Config{ObjStore: &config.ObjStore{Type: test.provider, Config: []byte(test.config)}}, nil)
 
 		message := fmt.Sprint(err)
-		if !strings.Contains(message, c.want) || strings.Contains(message, secret) || strings.Contains(message, "\n") {
-			t.Errorf("%s %s: got %v, want one line with %q and without the secret", c.provider, c.config, err, c.want)
+		if !strings.Contains(message, test.want) || strings.Contains(message, secret) || strings.Contains(message, "\n") {
+			t.Errorf("%s: got %v, want one line with %q and without the secret", name, err, test.want)
 		}
 	}
 

@@ -28,10 +28,10 @@ import (
 // component identifies this project in the User-Agent header.
 const component = "etcdops"
 
-// maxErrorLength is the length in bytes to which errors from client libraries are truncated.
+// maxErrorLength is the maximum length, in bytes, of a client library error. Longer errors are truncated.
 const maxErrorLength = 400
 
-// bucket gives access to the objects below a prefix in an object store.
+// bucket gives access to the objects under a prefix in an object store.
 type bucket struct {
 	config.ObjStore
 
@@ -66,7 +66,7 @@ func (b *bucket) String() string {
 	return fmt.Sprintf("object store %s/%s", cmp.Or(b.ConfigFile, strings.ToUpper(b.Type)), b.Prefix)
 }
 
-// configure creates the client, or replaces it if the configuration file has changed.
+// configure creates the client, or replaces it if the file's provider settings have changed.
 func (b *bucket) configure() error {
 	provider := b.Type
 	settings := []byte(b.Config)
@@ -162,7 +162,7 @@ func (b *bucket) open() (bucketReader, error) {
 	return b.reader, nil
 }
 
-// list returns all objects below the prefix. It calls progress once per object.
+// list returns all objects under the prefix. It calls progress once per object.
 func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 	reader, err := b.open()
 	if err != nil {
@@ -194,8 +194,8 @@ func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 	return files, nil
 }
 
-// objectVersion returns the File.version of an object. It omits fractions of a second, because some
-// stores include them in listings but not in the attributes of a single object.
+// objectVersion returns the File.version of an object. It omits fractions of a second because some
+// stores include them in listings but not in a single object's attributes.
 func objectVersion(modified time.Time) string { return fmt.Sprint(modified.Unix()) }
 
 // get starts downloading an object.
@@ -236,8 +236,8 @@ func decodeStrict(data []byte, into any) error {
 }
 
 // secretPattern matches the parts of client library errors that may contain credentials: values quoted in
-// YAML errors, the text after an unknown field name (from key:value without a space), and the query
-// strings of signed URLs.
+// YAML errors, the text after an unknown field name (YAML reads "key:value" without a space as a single
+// name), and the query strings of signed URLs.
 var secretPattern = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\"]+")
 
 // redact returns a client library error as a single line without secrets.

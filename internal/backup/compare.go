@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// The history keeps at most maxSamples revisions, spread over historyIntervals backup intervals.
+	// The history keeps at most maxSamples revisions, which span historyIntervals times the backup interval.
 	maxSamples       = 256
 	historyIntervals = 4
 
 	// maxFormerMembers limits how many removed members the history remembers.
 	maxFormerMembers = 100
-	// clockTolerance is the tolerated clock difference between a store and this host.
+	// clockTolerance is how far a store's clock may differ from this host's clock.
 	clockTolerance = 5 * time.Second
 	// maxUploadDelay is how long saving and uploading a snapshot may take. After a longer delay,
-	// Comparison.DataTime is the time when the data became outdated instead of the time of the file.
+	// Comparison.DataTime is the time when the data became outdated rather than the file's time.
 	maxUploadDelay = time.Minute
 )
 
@@ -38,12 +38,12 @@ type Comparison struct {
 	SameCluster etcd.Condition
 	// Current is whether the data is less than one backup interval older than the file.
 	Current etcd.Condition
-	// DataTime is the time of the file, or an earlier time at which the cluster already had newer data.
+	// DataTime is the file's time, or an earlier time at which the cluster already had newer data.
 	DataTime time.Time
 }
 
 // withEarlierFindings returns c merged with the negative findings of an earlier comparison. Restoring
-// the cluster resets the history behind those findings, but does not turn a bad backup into a good one.
+// the cluster resets the history that those findings were based on, but a bad backup is still bad.
 func (c Comparison) withEarlierFindings(earlier Comparison) Comparison {
 	if c.SameCluster.Status == etcd.Unknown && earlier.SameCluster.Status == etcd.False {
 		c.SameCluster = earlier.SameCluster
@@ -63,7 +63,7 @@ type history struct {
 	last          *etcd.Observation // latest observation in which a member served a linearizable read
 	formerMembers []etcd.Member     // members that have left the cluster, oldest first
 
-	// These fields are reset after a restore or a jump of the wall clock.
+	// These fields are reset after a restore or a wall clock jump.
 	runningSince map[uint64]time.Time // earliest time at which each member was known to be running, by ID
 	samples      []sample             // oldest first
 }
@@ -74,11 +74,11 @@ type sample struct {
 	revision int64
 }
 
-// Observe records the state of the cluster, so that snapshots can be compared with it. If the
-// observation includes etcd.Processes, the members' start times also give evidence about the period
-// before the first observation.
+// Observe records the cluster's state so that snapshots can be compared with it. If the observation
+// includes etcd.Processes, the members' start times can also rule out a restore before the first
+// observation.
 func (s *Store) Observe(o *etcd.Observation) {
-	// Without a quorum, the revision may be stale. Behind a proxy, no members are visible.
+	// Without quorum, the revision may be stale. Behind a proxy, no members are visible.
 	if o == nil || o.ListErr != nil || len(o.HealthyVoters()) == 0 {
 		return
 	}
@@ -107,7 +107,7 @@ func (h *history) add(o *etcd.Observation, retention time.Duration) {
 	excess := max(0, len(h.formerMembers)-maxFormerMembers)
 	h.formerMembers = h.formerMembers[excess:]
 
-	// The recorded times and revisions are no longer usable after a restore or a jump of the wall clock.
+	// A restore or a wall clock jump invalidates the recorded times and revisions.
 	restored := o.ClusterID != last.ClusterID || o.Revision() < last.Revision()
 	if h.last == nil || restored || clockJumped(last.At, o.At) {
 		h.runningSince = map[uint64]time.Time{}
@@ -130,7 +130,7 @@ func clockJumped(earlier, later time.Time) bool {
 func (h *history) recordStartTimes(o *etcd.Observation) {
 	for _, m := range o.HealthyVoters() {
 		if !m.Process.Started.IsZero() {
-			// Convert the start time to the local clock. The smallest skew gives the latest possible time.
+			// Convert the start time to the local clock. Using the smallest skew gives the latest possible start.
 			h.runningSince[m.ID] = m.Process.Started.Add(-m.Process.SkewMin)
 		} else if h.runningSince[m.ID].IsZero() {
 			h.runningSince[m.ID] = o.At
@@ -138,9 +138,9 @@ func (h *history) recordStartTimes(o *etcd.Observation) {
 	}
 }
 
-// addSample appends a sample. If the history is full, it drops the oldest sample if that has expired,
-// or else the sample whose neighbors are closest together. With fewer samples, an outdated
-// snapshot may go unnoticed, but a current one is never reported as outdated.
+// addSample appends a sample. If the history is full, it drops the oldest sample if that sample has
+// expired, and otherwise the sample whose neighbors are closest together. Dropping samples may let an
+// outdated snapshot go unnoticed, but never causes a current snapshot to be reported as outdated.
 func (h *history) addSample(s sample, retention time.Duration) {
 	h.samples = append(h.samples, s)
 	if len(h.samples) <= maxSamples {
@@ -151,6 +151,7 @@ func (h *history) addSample(s sample, retention time.Duration) {
 	drop := 0
 	oldestExpired := s.at.Sub(h.samples[1].at) >= retention
 	if !oldestExpired {
+		// gap is the time between samples that dropping sample i would leave.
 		gap := func(i int) time.Duration { return h.samples[i+1].at.Sub(h.samples[i-1].at) }
 		drop = 1
 		for i := 2; i < len(h.samples)-1; i++ {
@@ -162,7 +163,7 @@ func (h *history) addSample(s sample, retention time.Duration) {
 	h.samples = slices.Delete(h.samples, drop, drop+1)
 }
 
-// compare checks a valid snapshot against the history of the cluster. interval is the expected time between backups.
+// compare checks a valid snapshot against the cluster's history, given the expected interval between backups.
 func (h *history) compare(f File, interval time.Duration) Comparison {
 	unknown := etcd.Condition{Reason: "no member with a quorum has responded"}
 	c := Comparison{SameCluster: unknown, Current: unknown, DataTime: f.Time}
@@ -188,7 +189,7 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 		lag = f.Time.Sub(h.samples[next].at)
 	}
 
-	// A short lag is normal, because saving and uploading a snapshot takes time.
+	// A short lag is normal because saving and uploading a snapshot takes time.
 	if lag > min(maxUploadDelay, interval) {
 		c.DataTime = h.samples[next].at
 	}
@@ -229,7 +230,7 @@ func (h *history) sameCluster(f File) etcd.Condition {
 	sharesID := anyMatch(contents.Members, current, sameID) || containsInitialMembers(contents, h.last.ClusterID)
 	hasSimilarMember := anyMatch(contents.Members, slices.Concat(current, h.formerMembers), mayBeSameMember)
 
-	// The cluster's revision is only comparable if it was observed after the snapshot was read.
+	// The cluster's revision is comparable only if it was observed after the snapshot was read.
 	observedSinceVerification := h.last.At.After(f.Verification.At)
 	isAhead := observedSinceVerification && contents.StartRevision > h.last.Revision()
 
@@ -266,17 +267,17 @@ func (h *history) hasRunSince(t time.Time) bool {
 
 func sameID(a, b etcd.Member) bool { return a.ID == b.ID }
 
-// mayBeSameMember reports whether two members have an ID, a name or a peer URL in common.
+// mayBeSameMember reports whether two members share an ID, a name, or a peer URL.
 func mayBeSameMember(a, b etcd.Member) bool {
 	sameName := a.Name != "" && a.Name == b.Name
 	sharesURL := slices.ContainsFunc(a.PeerURLs, func(url string) bool { return slices.Contains(b.PeerURLs, url) })
 	return sameID(a, b) || sameName || sharesURL
 }
 
-// containsInitialMembers reports whether the initial members of a cluster are among the current and removed
-// members in a snapshot. This identifies a cluster even after all of its members have been replaced,
-// because the cluster ID is the first 8 bytes of the SHA-1 of the initial members' sorted IDs (see
-// RaftCluster.genID in etcd).
+// containsInitialMembers reports whether a cluster's initial members are among the current and removed
+// members in a snapshot. The cluster ID is the first 8 bytes of the SHA-1 hash of the initial members'
+// sorted IDs (see RaftCluster.genID in etcd), so this check identifies a cluster even after all of its
+// members have been replaced.
 func containsInitialMembers(c *Contents, clusterID uint64) bool {
 	ids := slices.Clone(c.RemovedMembers)
 	for _, m := range c.Members {
@@ -284,7 +285,8 @@ func containsInitialMembers(c *Contents, clusterID uint64) bool {
 	}
 	slices.Sort(ids)
 
-	// The more IDs there are, the smaller the subsets must be to keep the search below about 5,000 hashes.
+	// Limit the subset size to keep the search below 5,000 hashes. There are 4,943 ways to choose up to
+	// 5 of 15 IDs, and 4,525 ways to choose up to 3 of 30.
 	maxInitialMembers := 1
 	switch {
 	case len(ids) <= 15:
@@ -293,7 +295,9 @@ func containsInitialMembers(c *Contents, clusterID uint64) bool {
 		maxInitialMembers = 3
 	}
 
-	// search tries every subset. initialIDs holds the IDs chosen so far, encoded as 8 bytes each.
+	const idSize = 8 // bytes per encoded ID
+
+	// search tries every subset. initialIDs holds the encoded IDs chosen so far.
 	var search func(initialIDs []byte, rest []uint64) bool
 	search = func(initialIDs []byte, rest []uint64) bool {
 		for i, id := range rest {
@@ -303,7 +307,7 @@ func containsInitialMembers(c *Contents, clusterID uint64) bool {
 				return true
 			}
 
-			mayAddMore := len(chosen) < 8*maxInitialMembers
+			mayAddMore := len(chosen)/idSize < maxInitialMembers
 			if mayAddMore && search(chosen, rest[i+1:]) {
 				return true
 			}
@@ -332,13 +336,14 @@ func formatMembers(members []etcd.Member) string {
 	return display.Sanitize(strings.Join(descriptions, ", "), maxLength)
 }
 
-// problems returns the warnings for a valid snapshot, and any contradictions with the cluster.
+// problems returns a valid snapshot's warnings, along with any ways in which it contradicts the cluster.
 func (h *history) problems(f File) []Problem {
 	if same := f.Comparison.SameCluster; same.Status == etcd.False {
 		return []Problem{*problem(ReasonOtherCluster, "%s", same.Reason)}
 	}
 	if h.last == nil {
-		return f.Verification.Warnings(0)
+		const unknownQuota = 0
+		return f.Verification.Warnings(unknownQuota)
 	}
 
 	problems := f.Verification.Warnings(h.last.LowestQuota())

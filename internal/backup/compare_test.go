@@ -14,7 +14,8 @@ func member(id uint64, name, host string) etcd.Member {
 	return etcd.Member{ID: id, Name: name, PeerURLs: []string{"https://" + host}, ClientURLs: []string{"https://client"}}
 }
 
-// These members represent the same cluster before and after a restore, and an unrelated cluster.
+// The first three members represent one cluster: originally, after a restore, and after a restore at a
+// new address. The fourth belongs to an unrelated cluster.
 var (
 	original  = member(1, "a", "10.0.0.1:2380")
 	restored  = member(2, "a", "10.0.0.1:2380")
@@ -48,7 +49,7 @@ func (f *fixture) observe(s observation) {
 // member took at revision 100. The backup interval is six hours.
 func TestComparison(t *testing.T) {
 	const hour = time.Hour
-	const later = -time.Minute // after the verification
+	const later = -time.Minute // a negative age, which places the observation after the verification
 
 	tests := map[string]struct {
 		observations    []observation
@@ -170,7 +171,7 @@ func TestComparison(t *testing.T) {
 	}
 }
 
-// TestOtherClusterHidesNothing checks that newer snapshots from another cluster do not hide a valid one.
+// TestOtherClusterHidesNothing checks that newer snapshots from another cluster do not hide a valid snapshot.
 func TestOtherClusterHidesNothing(t *testing.T) {
 	f := newFixture(t, Config{Interval: 6 * time.Hour})
 	f.observe(observation{member: original, revision: 200})
@@ -185,7 +186,8 @@ func TestOtherClusterHidesNothing(t *testing.T) {
 	f.refreshAndExpect("theirs-19.db", "ours.db", ReasonOtherCluster)
 }
 
-// TestContentsOfOtherCluster covers a snapshot that is read before the cluster has been observed.
+// TestContentsOfOtherCluster checks that a snapshot's space usage is withdrawn if the snapshot turns out to
+// be from another cluster only after it has been read.
 func TestContentsOfOtherCluster(t *testing.T) {
 	f := newFixture(t, Config{Interval: 6 * time.Hour})
 	records := []record{{revision: 100, key: "a", version: 1}}
@@ -204,7 +206,7 @@ func TestContentsOfOtherCluster(t *testing.T) {
 	}
 }
 
-// TestRestoreKeepsContradictions checks that a bad backup is still reported after a restore. That is
+// TestRestoreKeepsContradictions checks that a bad backup is still reported after a restore, which is
 // when an operator is most likely to pick it.
 func TestRestoreKeepsContradictions(t *testing.T) {
 	for reason, source := range map[string]etcd.Member{ReasonOtherCluster: moved, ReasonOutdated: original} {
@@ -220,15 +222,18 @@ func TestRestoreKeepsContradictions(t *testing.T) {
 	}
 }
 
-// TestLongHistory checks that the revisions of recent intervals are still known after weeks of scrapes.
+// TestLongHistory checks that revisions from recent backup intervals are still known after weeks of scrapes.
 func TestLongHistory(t *testing.T) {
 	const day = 24 * time.Hour
 	f := newFixture(t, Config{Interval: day})
+
+	// The cluster is scraped every two minutes and advances by one revision per minute.
+	const currentRevision = 1_000_000
 	for ago := 14 * day; ago > 0; ago -= 2 * time.Minute {
-		f.observe(observation{ago: ago, member: original, revision: 1e6 - int64(ago/time.Minute)})
+		f.observe(observation{ago: ago, member: original, revision: currentRevision - int64(ago/time.Minute)})
 	}
 
-	twoDaysAgo := 1e6 - uint64(2*day/time.Minute)
+	twoDaysAgo := currentRevision - uint64(2*day/time.Minute)
 	f.write("a.db", buildSnapshot(t, []record{{revision: twoDaysAgo, key: "a", version: 1}}, 0, 0, original), 0)
 	r := f.refreshAndExpect("a.db", "a.db", ReasonOutdated)
 	if age := f.now.Sub(r.Valid.Comparison.DataTime); age > 2*day || age < 2*day-2*time.Hour {

@@ -26,20 +26,20 @@ type Contents struct {
 	StartRevision int64
 	// Keys is the number of live keys at Revision.
 	Keys int64
-	// Usage breaks down the keys and bytes by key prefix.
+	// Usage breaks down key counts and sizes by key prefix.
 	Usage *usage.Usage
 
 	StorageVersion string        // empty before etcd 3.6
-	ClusterVersion string        // such as 3.5.0; empty during a cluster's first seconds
-	Members        []etcd.Member // members when the snapshot was taken; a restore replaces them
+	ClusterVersion string        // such as 3.5.0; empty in the first seconds after a cluster is created
+	Members        []etcd.Member // members at the time of the snapshot, which a restore replaces
 	RemovedMembers []uint64      // IDs of the members that had been removed
-	Alarms         []string      // sorted types of the active alarms; a restore keeps them
+	Alarms         []string      // sorted types of the active alarms, which survive a restore
 
 	Buckets   map[string]Bucket // by etcd's bucket name, such as key or lease
 	FreeBytes int64             // size of the free pages, which defragmentation would reclaim
 }
 
-// Bucket holds the size of a bbolt bucket. etcd has separate buckets for keys, leases, users and so on.
+// Bucket holds the size of a bbolt bucket. etcd has separate buckets for keys, leases, users, and so on.
 type Bucket struct {
 	Entries int64 `json:"entries"`
 	Bytes   int64 `json:"bytes"` // size of its pages; 0 for a small bucket that is stored inline
@@ -48,7 +48,7 @@ type Bucket struct {
 // Leases returns the size of the lease bucket.
 func (c *Contents) Leases() Bucket { return c.Buckets["lease"] }
 
-// readContents reads every page and record that etcd would read. It returns either a *Problem or an
+// readContents reads every page and record that etcd would read. Any error is either a *Problem or an
 // I/O error.
 func readContents(file io.ReaderAt) (*Contents, error) {
 	c, err := readDatabase(file)
@@ -74,7 +74,8 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 		return nil, fmt.Errorf("bucket list: %w", err)
 	}
 
-	// If only the key bucket is missing, this is a damaged etcd database, which is reported below.
+	// Without either bucket, this is not an etcd database. If only the key bucket is missing, the database
+	// is damaged, and reading that bucket below reports the damage.
 	if headers["key"] == nil && headers["members_removed"] == nil {
 		return nil, problem(ReasonNoKeySpace, "not an etcd v3 database: the key bucket is missing")
 	}
@@ -135,7 +136,7 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 	}
 
 	c.Revision = records.Revision
-	c.StartRevision = max(1, c.Revision, c.CompactRevision, s.scheduledRevision)
+	c.StartRevision = max(1, c.Revision, c.CompactRevision, s.scheduledRevision) // an empty etcd starts at 1
 	c.Keys = records.Usage.Total().Keys
 	c.Usage = records.Usage
 	c.FreeBytes = d.size() - int64((metaPages+d.usedPages)*d.pageSize)

@@ -12,16 +12,19 @@ import (
 	"math"
 )
 
-// A bbolt page consists of a header (ID, flags, count, overflow), an element table, and then the
-// elements' keys and values without any gaps.
+// A bbolt page consists of a header (ID, flags, count, and overflow), an element table, and the
+// elements' keys and values, with no gaps in between.
 const (
 	headerSize  = 16
 	elementSize = 16
-	metaPages   = 2 // at the start of the file
+	pageIDSize  = 8
+	metaPages   = 2 // number of meta pages at the start of the file
 	metaSize    = 64
 	metaMagic   = 0xED0CDAED
+	magicEnd    = headerSize + 4 // offset just past metaMagic, which follows the page header
 	metaVersion = 2
 
+	// Page types, as stored in the header's flags field.
 	branchPage   = 0x01
 	leafPage     = 0x02
 	freelistPage = 0x10
@@ -29,7 +32,7 @@ const (
 	bucketFlag       = 1  // marks an element whose value is a bucket
 	bucketHeaderSize = 16 // root page ID and sequence number
 
-	noFreelist = math.MaxUint64 // on Linux, etcd does not store the freelist
+	noFreelist = math.MaxUint64 // page ID meaning that no freelist is stored, as is usual for etcd on Linux
 )
 
 // These limits bound the memory used by one verification.
@@ -37,11 +40,11 @@ const (
 	maxDepth      = 64
 	maxBuckets    = 100
 	maxBranchSize = 1 << 20
-	maxLeafSize   = 256 << 20 // a leaf may hold four values of any size
+	maxLeafSize   = 256 << 20 // generous because a leaf may hold four values of any size
 )
 
-// database reads a bbolt database and checks its structure. It does not use bbolt itself, because
-// bbolt memory-maps the file: a concurrent truncation or a cycle of pages would crash the process,
+// database reads a bbolt database and checks its structure. It avoids the bbolt library, which
+// memory-maps the file. With bbolt, a concurrent truncation or a cycle of pages would crash the process,
 // and recover cannot catch a stack overflow or an out-of-memory error.
 type database struct {
 	meta
@@ -61,12 +64,12 @@ type meta struct {
 	transaction uint64
 }
 
-// size returns the number of bytes that the database needs.
+// size returns the size of the database in bytes.
 func (m meta) size() int64 { return int64(m.pages * m.pageSize) }
 
-// hasMagic reports whether data starts like a bbolt database.
+// hasMagic reports whether data begins with a page that carries bbolt's magic number.
 func hasMagic(data []byte) bool {
-	return len(data) >= headerSize+4 && binary.LittleEndian.Uint32(data[headerSize:]) == metaMagic
+	return len(data) >= magicEnd && binary.LittleEndian.Uint32(data[headerSize:]) == metaMagic
 }
 
 // parseMeta parses a meta page. It returns the zero value if the page is damaged.
@@ -75,7 +78,7 @@ func parseMeta(page []byte) meta {
 		return meta{}
 	}
 
-	// The offsets are those of the fields in bbolt's Meta struct.
+	// The offsets follow the layout of bbolt's Meta struct.
 	data := page[headerSize:]
 	m := meta{
 		pageSize:    uint64(binary.LittleEndian.Uint32(data[8:])),
@@ -85,20 +88,23 @@ func parseMeta(page []byte) meta {
 		transaction: binary.LittleEndian.Uint64(data[48:]),
 	}
 
-	// The last field is an FNV-1a checksum of all fields before it.
+	// The last field is an FNV-1a checksum of all preceding fields.
+	const checksumOffset = 56
 	sum := fnv.New64a()
-	sum.Write(data[:56])
-	intact := binary.LittleEndian.Uint64(data[56:]) == sum.Sum64()
+	sum.Write(data[:checksumOffset])
+	intact := binary.LittleEndian.Uint64(data[checksumOffset:]) == sum.Sum64()
 	supported := binary.LittleEndian.Uint32(data[4:]) == metaVersion
-	plausible := m.pageSize >= 1<<10 && m.pageSize <= 1<<16 && m.pages <= maxSize/m.pageSize
+
+	const minPageSize, maxPageSize = 1 << 10, 64 << 10
+	plausible := m.pageSize >= minPageSize && m.pageSize <= maxPageSize && m.pages <= maxSize/m.pageSize
 	if !intact || !supported || !plausible {
 		return meta{}
 	}
 	return m
 }
 
-// openDatabase opens a database at the meta page of its latest transaction, as bbolt does. The first
-// meta page of a snapshot is always intact.
+// openDatabase opens a database. Like bbolt, it uses the meta page with the latest transaction. Unlike
+// bbolt, it requires the first meta page to be intact, which is always the case in a good snapshot.
 func openDatabase(file io.ReaderAt) (*database, error) {
 	page := make([]byte, headerSize+metaSize)
 	if _, err := file.ReadAt(page, 0); err != nil {
@@ -117,11 +123,12 @@ func openDatabase(file io.ReaderAt) (*database, error) {
 		latest = second
 	}
 
-	return &database{meta: latest, file: file, claimed: make([]uint64, latest.pages/64+1)}, nil
+	claimed := make([]uint64, latest.pages/64+1) // one bit per page
+	return &database{meta: latest, file: file, claimed: claimed}, nil
 }
 
-// claim marks a page and its overflow pages as referenced. It fails if any of them does not exist or
-// is already referenced.
+// claim marks a page and its overflow pages as referenced. It fails if any of these pages does not
+// exist or is already referenced.
 func (d *database) claim(first, overflow uint64) error {
 	exists := first >= metaPages && first < d.pages
 	if !exists || overflow >= d.pages-first {
@@ -152,23 +159,24 @@ type element struct {
 	value uint64 // offset of the value
 	end   uint64 // offset just past the value
 
-	child uint64 // page ID, only in a branch
-	flags uint64 // only in a leaf
+	child uint64 // page ID of the child; set only in a branch page
+	flags uint64 // set only in a leaf page
 }
 
 // element decodes entry i of the element table.
 func (p page) element(i uint64) element {
 	at := headerSize + i*elementSize
+	// field returns the element's nth 32-bit field.
 	field := func(n uint64) uint64 { return uint64(binary.LittleEndian.Uint32(p[at+4*n:])) }
 
-	// A branch element has a key offset, a key size and a child page ID.
+	// A branch element has a key offset, a key size, and a 64-bit child page ID.
 	if p.flags() == branchPage {
 		key := at + field(0)
 		end := key + field(1)
 		return element{key: key, value: end, end: end, child: binary.LittleEndian.Uint64(p[at+8:])}
 	}
 
-	// A leaf element has flags, a key offset, a key size and a value size.
+	// A leaf element has flags, a key offset, a key size, and a value size.
 	key := at + field(1)
 	value := key + field(2)
 	return element{key: key, value: value, end: value + field(3), flags: field(0)}
@@ -180,7 +188,7 @@ func (p page) length() (uint64, error) {
 		return 0, fmt.Errorf("unexpected flags %#x", p.flags())
 	}
 
-	// The element table never extends into an overflow page, because bbolt splits the page first.
+	// bbolt splits a page before its element table would extend into an overflow page.
 	end := headerSize + p.count()*elementSize
 	if end > uint64(len(p)) {
 		return 0, fmt.Errorf("too small for %d elements", p.count())
@@ -199,7 +207,7 @@ func (p page) length() (uint64, error) {
 }
 
 // read returns the first length bytes of a page. The result is valid until the next read at the
-// same level.
+// same tree level.
 func (d *database) read(id, length uint64, level int) (page, error) {
 	if uint64(len(d.buffers[level])) < length {
 		d.buffers[level] = make([]byte, length)
@@ -217,7 +225,7 @@ func (d *database) read(id, length uint64, level int) (page, error) {
 }
 
 // readNode reads and checks a branch or leaf page. The result is valid until the next read at the same
-// level.
+// tree level.
 func (d *database) readNode(id uint64, level int) (page, error) {
 	if level == maxDepth {
 		return nil, fmt.Errorf("the tree has more than %d levels", maxDepth)
@@ -248,6 +256,7 @@ func (d *database) readNode(id uint64, level int) (page, error) {
 		return p, nil
 	}
 
+	// The first page was claimed above, before the number of overflow pages was known.
 	if err := d.claim(id+1, overflow-1); err != nil {
 		return nil, err
 	}
@@ -265,7 +274,7 @@ type tree struct {
 	lastKey []byte                        // most recently visited key
 }
 
-// walk visits the keys below a page.
+// walk visits the keys in the subtree rooted at p, in descending order.
 func (t *tree) walk(p page, level int) error {
 	mayBeEmpty := level == 0 && p.flags() == leafPage
 	if p.count() == 0 && !mayBeEmpty {
@@ -289,8 +298,8 @@ func (t *tree) walk(p page, level int) error {
 	return nil
 }
 
-// descend visits the keys below a branch element. The element's key must equal the first key of the
-// child page, because bbolt looks up the element by that key when rewriting the child.
+// descend visits the keys in a branch element's subtree. The element's key must equal the child page's
+// first key because bbolt looks up the element by that key when it rewrites the child.
 func (t *tree) descend(id uint64, branchKey []byte, level int) error {
 	child, err := t.readNode(id, level)
 	if err != nil {
@@ -319,7 +328,7 @@ func (t *tree) visitLeaf(flags uint64, key, value []byte) error {
 	return t.visit(key, value)
 }
 
-// readBucketHeaders returns the header of each bucket, by name.
+// readBucketHeaders returns each bucket's header, keyed by bucket name.
 func (d *database) readBucketHeaders() (map[string][]byte, error) {
 	root, err := d.readNode(d.root, 0)
 	if err != nil {
@@ -341,8 +350,8 @@ func (d *database) readBucketHeaders() (map[string][]byte, error) {
 	return headers, nil
 }
 
-// walkBucket calls visit for each key in a bucket, in descending order. The header either holds the ID
-// of the root page or, for a small bucket, is followed by the page itself.
+// walkBucket calls visit for each key in a bucket, in descending order. The header either holds the
+// root page's ID or, for a small bucket, is followed by the page itself.
 func (d *database) walkBucket(header []byte, visit func(key, value []byte) error) error {
 	t := tree{database: d, visit: visit}
 
@@ -370,7 +379,7 @@ func (d *database) walkBucket(header []byte, visit func(key, value []byte) error
 	return t.walk(inline, 0)
 }
 
-// checkFreelist checks that the stored freelist, if there is one, contains no page that is in use.
+// checkFreelist checks that the stored freelist, if any, lists no page that is in use.
 // It must be called after all buckets have been read.
 func (d *database) checkFreelist() error {
 	if d.freelist == noFreelist {
@@ -394,19 +403,19 @@ func (d *database) checkFreelist() error {
 		return err
 	}
 
-	// A count that is too large for the page header is stored in the 8 bytes before the IDs.
+	// If the count does not fit in the page header, it is stored in place of the first ID.
 	count := p.count()
 	ids := p[headerSize:]
 	if count == math.MaxUint16 {
 		count = binary.LittleEndian.Uint64(ids)
-		ids = ids[8:]
+		ids = ids[pageIDSize:]
 	}
-	if count > uint64(len(ids))/8 {
+	if count > uint64(len(ids))/pageIDSize {
 		return fmt.Errorf("page %d is too small for %d IDs", d.freelist, count)
 	}
 
 	for i := range count {
-		if err := d.claim(binary.LittleEndian.Uint64(ids[8*i:]), 0); err != nil {
+		if err := d.claim(binary.LittleEndian.Uint64(ids[pageIDSize*i:]), 0); err != nil {
 			return err
 		}
 	}

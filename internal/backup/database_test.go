@@ -23,8 +23,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// TestEveryBit flips each structural bit of a database. Either the contents must stay the same, or the
-// file must be reported as damaged.
+// TestEveryBit flips each bit in the header and first two elements of every page except the meta pages.
+// After each flip, either the contents must be unchanged or the file must be reported as damaged.
 func TestEveryBit(t *testing.T) {
 	var records []record
 	for revision := range uint64(200) {
@@ -36,7 +36,7 @@ func TestEveryBit(t *testing.T) {
 	must(t, err)
 
 	invalid := 0
-	for start := 2 * os.Getpagesize(); start+sha256.Size < len(file); start += os.Getpagesize() {
+	for start := metaPages * os.Getpagesize(); start+sha256.Size < len(file); start += os.Getpagesize() {
 		for bit := range 8 * (headerSize + 2*elementSize) {
 			file[start+bit/8] ^= 1 << (bit % 8)
 			got, err := readContents(bytes.NewReader(file))
@@ -54,17 +54,21 @@ func TestEveryBit(t *testing.T) {
 		}
 	}
 
+	// Guard against a test that passes only because it flips unused bits.
 	if invalid < 1000 {
 		t.Errorf("only %d flips were detected", invalid)
 	}
 }
 
-// TestCycle uses a branch page that refers to itself. bbolt would recurse until the process crashes.
+// TestCycle checks that a branch page that refers to itself is detected. bbolt would recurse until the
+// process crashed.
 func TestCycle(t *testing.T) {
 	file := etcdSnapshot(t)
-	for start := 0; start+4096 <= len(file); start += 4096 {
-		if p := page(file[start:]); p.flags() == branchPage && p.id() == uint64(start/4096) {
-			binary.LittleEndian.PutUint64(p[headerSize+8:], p.id())
+	const firstChildOffset = headerSize + 8 // the child page ID follows the key's offset and size
+
+	for start := 0; start+snapshotPageSize <= len(file); start += snapshotPageSize {
+		if p := page(file[start:]); p.flags() == branchPage && p.id() == uint64(start/snapshotPageSize) {
+			binary.LittleEndian.PutUint64(p[firstChildOffset:], p.id())
 		}
 	}
 
@@ -85,11 +89,13 @@ func TestIntactTrees(t *testing.T) {
 				must(t, err)
 				b.FillPercent = random.Float64()
 
+				// Write or delete a random run of keys. Two out of three rounds delete so that pages get merged.
 				first := random.IntN(3000)
 				for i := range random.IntN(1500) {
 					key := fmt.Appendf(nil, "%0100d", first+i)
 					if round%3 == 0 {
-						must(t, b.Put(key, make([]byte, 1<<random.IntN(14)/(1+i%7))))
+						size := 1 << random.IntN(14) / (1 + i%7) // up to 8 KiB, so some values need overflow pages
+						must(t, b.Put(key, make([]byte, size)))
 					} else {
 						must(t, b.Delete(key))
 					}
@@ -104,14 +110,14 @@ func TestIntactTrees(t *testing.T) {
 	}
 }
 
-// TestEntries covers entries that make etcd panic or refuse to start, and similar ones that are valid.
+// TestEntries covers entries that make etcd panic or refuse to start, and similar entries that are valid.
 func TestEntries(t *testing.T) {
-	type entries map[string]string // BUCKET/KEY: value
-	const term = "12345678"
+	type entries map[string]string // values by BUCKET/KEY
+	const term = "12345678"        // any 8 bytes
 
 	tests := map[string]struct {
 		entries entries
-		problem string
+		problem string // part of the expected error, or empty if the entries are valid
 	}{
 		"etcd 3.4": {
 			entries: entries{"cluster/clusterVersion": "3.4.0"},
@@ -215,8 +221,8 @@ func TestEntries(t *testing.T) {
 
 // FuzzContents checks that no content makes the reader panic.
 func FuzzContents(f *testing.F) {
-	f.Add(uint(2*4096+8), []byte{branchPage})
-	f.Add(uint(3*4096+10), []byte{0xff, 0xff})
+	f.Add(uint(2*snapshotPageSize+8), []byte{branchPage})  // the flags of page 2
+	f.Add(uint(3*snapshotPageSize+10), []byte{0xff, 0xff}) // the element count of page 3
 
 	f.Fuzz(func(t *testing.T, offset uint, data []byte) {
 		file := etcdSnapshot(t)
@@ -233,7 +239,7 @@ type record struct {
 	tombstone bool
 }
 
-// TestCountDuringCompaction checks the key count when only some of the old records have been removed.
+// TestCountDuringCompaction checks the key count while a compaction has removed only some of the old records.
 func TestCountDuringCompaction(t *testing.T) {
 	all := []record{
 		{revision: 2, key: "a", version: 1},
@@ -245,7 +251,7 @@ func TestCountDuringCompaction(t *testing.T) {
 		{revision: 8, key: "c", tombstone: true},
 		{revision: 9, key: "a", version: 3},
 	}
-	const recordSize = 24 // bytes
+	const recordSize = 24 // a 17-byte revision and a 7-byte value
 
 	// The compaction removes the first two records, which are outdated at revision 6.
 	for removed := range 3 {
@@ -307,8 +313,8 @@ func snapshotOf(t *testing.T, db *bolt.DB) []byte {
 	return append(out.Bytes(), sum[:]...)
 }
 
-// buildSnapshot writes records and members with bbolt, as etcd does, and returns a snapshot. finished and
-// scheduled are the compaction revisions.
+// buildSnapshot writes records and members with bbolt, as etcd does, and returns a snapshot. The finished
+// and scheduled arguments are the revisions of the last finished and the last scheduled compaction.
 func buildSnapshot(t *testing.T, records []record, finished, scheduled uint64, members ...etcd.Member) []byte {
 	t.Helper()
 	revisionKey := func(revision uint64) []byte {
@@ -330,6 +336,7 @@ func buildSnapshot(t *testing.T, records []record, finished, scheduled uint64, m
 		}
 
 		for _, r := range records {
+			// Encode an mvccpb.KeyValue with key (field 1), mod_revision (3), and version (4).
 			value := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), r.key)
 			value = protowire.AppendVarint(protowire.AppendTag(value, 3, protowire.VarintType), r.revision)
 			value = protowire.AppendVarint(protowire.AppendTag(value, 4, protowire.VarintType), r.version)

@@ -26,7 +26,7 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		return []File{newFile(filepath.Base(root), "", root, info)}, nil
 	}
 
-	// Resolve symlinks in the configured path, so that link targets can be compared with root.
+	// Resolve symlinks in the configured path so that link targets can be compared with root.
 	if root, err = filepath.Abs(root); err != nil {
 		return nil, err
 	}
@@ -37,8 +37,8 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 	return walkLocal(root, glob, progress)
 }
 
-// splitPath splits the store's path into a root without wildcards and one pattern for each level below
-// the root. glob is nil if the path has no wildcards.
+// splitPath splits the store's path into a root without wildcards and one pattern for each directory
+// level under the root. The patterns are nil if the path has no wildcards.
 func (s *Store) splitPath() (root string, glob []string) {
 	root = filepath.Clean(s.Config.Path)
 	for s.Config.Glob && strings.ContainsAny(root, `*?[\`) {
@@ -48,7 +48,7 @@ func (s *Store) splitPath() (root string, glob []string) {
 	return root, glob
 }
 
-// walkLocal returns the files below root that match glob, or all files if glob is nil. An unreadable
+// walkLocal returns the files under root that match glob, or all files if glob is nil. An unreadable
 // subdirectory is returned as a File with a Problem.
 func walkLocal(root string, glob []string, progress func()) ([]File, error) {
 	var files []File
@@ -87,8 +87,8 @@ func walkLocal(root string, glob []string, progress func()) ([]File, error) {
 	return files, err
 }
 
-// classifyEntry reports whether an entry with the given name would be listed as a file, and whether it
-// would be searched as a directory.
+// classifyEntry reports whether to list the named entry if it is a file, and whether to search it if it
+// is a directory.
 func classifyEntry(name string, glob []string) (listAsFile, searchAsDirectory bool) {
 	if glob == nil {
 		return true, !isIgnoredDirectory(path.Base(name))
@@ -99,7 +99,7 @@ func classifyEntry(name string, glob []string) (listAsFile, searchAsDirectory bo
 	return matches && depth == len(glob), matches && depth < len(glob)
 }
 
-// statLocal returns the File for a directory entry. ok is false if the entry no longer exists, or is
+// statLocal returns the File for a directory entry. It returns false if the entry no longer exists or is
 // a symlink to a directory within the store.
 func statLocal(root, name string, isLink bool) (f File, ok bool) {
 	target := name

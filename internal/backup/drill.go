@@ -18,11 +18,11 @@ type DrillResult struct {
 	Store    string    `json:"store,omitempty"` // store that the snapshot came from
 	Snapshot string    `json:"snapshot,omitempty"`
 	Revision int64     `json:"revision,omitempty"` // revision of the restored member
-	Keys     int64     `json:"keys,omitempty"`
-	Seconds  float64   `json:"seconds,omitempty"`
-	Reason   string    `json:"reason,omitempty"` // why the drill failed
+	Keys     int64     `json:"keys,omitempty"`     // number of keys in the restored member
+	Seconds  float64   `json:"seconds,omitempty"`  // duration of the drill
+	Reason   string    `json:"reason,omitempty"`   // why the drill failed
 
-	// Recovery is the duration in seconds of each phase of a successful restore.
+	// Recovery maps each phase of a successful restore to its duration in seconds.
 	Recovery map[string]float64 `json:"recovery_seconds,omitempty"`
 	// Resources is the number of resource types that kube-apiserver listed.
 	Resources int `json:"resources,omitempty"`

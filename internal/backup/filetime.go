@@ -16,8 +16,8 @@ import (
 // maxFutureOffset is how far a file's timestamp may be ahead of the local clock.
 const maxFutureOffset = 10 * time.Minute
 
-// setTime sets the time at which the snapshot was taken, or a Problem if that time is missing or in
-// the future.
+// setTime sets f.Time to the time when the snapshot was taken. It sets f.Problem if that time is
+// missing or in the future.
 func (s *Store) setTime(f *File) {
 	f.Time = f.Modified
 	if f.Problem != nil {
@@ -45,7 +45,7 @@ func (s *Store) setTime(f *File) {
 	}
 }
 
-// timeInName returns the first timestamp in a file name. zone applies if the layout has no time zone.
+// timeInName returns the first timestamp in a file name. It uses zone if the layout has no time zone.
 func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
 	if layout == config.UnixTime {
 		return unixTimeInName(name)
@@ -68,12 +68,14 @@ func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// unixTimeInName interprets the last ten-digit number in a file name as a Unix timestamp. It uses the
-// last one because etcd-druid puts revisions before the timestamp.
+// unixTimeInName interprets the last ten-digit number in a file name as a Unix timestamp. Earlier
+// numbers are ignored because etcd-druid puts revisions before the timestamp.
 func unixTimeInName(name string) (time.Time, bool) {
+	const timestampDigits = 10 // from 2001 to 2286
+
 	for _, number := range slices.Backward(digits.FindAllString(name, -1)) {
 		seconds, err := strconv.ParseInt(number, 10, 64)
-		if err == nil && len(number) == 10 {
+		if err == nil && len(number) == timestampDigits {
 			return time.Unix(seconds, 0), true
 		}
 	}

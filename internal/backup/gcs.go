@@ -17,8 +17,8 @@ import (
 	htransport "google.golang.org/api/transport/http"
 )
 
-// gcs reads from a Google Cloud Storage bucket. It uses the small JSON API client, because the gRPC
-// client that objstore uses would make up a fifth of the binary.
+// gcs reads from a Google Cloud Storage bucket. It uses the small JSON API client because objstore's
+// gRPC client would make up a fifth of the binary.
 type gcs struct {
 	bucket    string
 	transport http.RoundTripper
@@ -28,8 +28,8 @@ type gcs struct {
 	objects *storage.ObjectsService
 }
 
-// newGCS parses a GCS configuration in the Thanos format. The gRPC, retry and upload settings are
-// accepted but ignored. Without a service account, it uses Application Default Credentials.
+// newGCS parses a GCS configuration in the Thanos format. The gRPC, retry, and upload settings are
+// accepted but ignored. Without a service account, the client uses Application Default Credentials.
 func newGCS(settings []byte) (*gcs, error) {
 	cfg := struct {
 		Bucket         string             `yaml:"bucket"`
@@ -64,7 +64,8 @@ func newGCS(settings []byte) (*gcs, error) {
 	return g, nil
 }
 
-// connect creates the client on first use. Looking up the credentials may send requests.
+// connect returns the client. The client is created on first use because looking up credentials may
+// send requests.
 func (g *gcs) connect(ctx context.Context) (*storage.ObjectsService, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -73,7 +74,7 @@ func (g *gcs) connect(ctx context.Context) (*storage.ObjectsService, error) {
 		return g.objects, nil
 	}
 
-	// The client keeps using this context to refresh its tokens.
+	// The client keeps using this context to refresh its tokens, so the context must outlive the call.
 	ctx = context.WithoutCancel(ctx)
 	authorized, err := htransport.NewTransport(ctx, g.transport, g.options...)
 	if err != nil {
@@ -90,7 +91,7 @@ func (g *gcs) connect(ctx context.Context) (*storage.ObjectsService, error) {
 	return g.objects, nil
 }
 
-// IterWithAttributes lists all objects below a directory.
+// IterWithAttributes calls f for every object under dir, including objects in subdirectories.
 func (g *gcs) IterWithAttributes(
 	ctx context.Context, dir string, f func(objstore.IterObjectAttributes) error, _ ...objstore.IterOption,
 ) error {

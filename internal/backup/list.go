@@ -21,15 +21,15 @@ const (
 	maxFiles = 200_000
 	// maxOlderSniffed limits how many files a listing opens after it has found the newest snapshot.
 	maxOlderSniffed = 100
-	// maxFailuresPerSeries is how many failed reads make a listing give up on a series. See seriesKey.
+	// maxFailuresPerSeries is the number of failed reads after which a listing skips a series. See seriesKey.
 	maxFailuresPerSeries = 10
 )
 
 var errTooManyFiles = fmt.Errorf("more than %d files: use a path or prefix that contains only backups", maxFiles)
 
 var (
-	// temporaryName matches incomplete files: etcdctl writes NAME.part, the remediator writes
-	// .partial-NAME, and rsync writes hidden files.
+	// temporaryName matches the names of incomplete files: etcdctl writes NAME.part, the remediator
+	// writes .partial-NAME, and rsync writes hidden files.
 	temporaryName = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
 	// deltaName matches the incremental backups that etcd-druid writes between full snapshots.
 	deltaName = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)
@@ -39,14 +39,14 @@ var (
 	digits = regexp.MustCompile(`\d+`)
 )
 
-// isIgnoredDirectory reports whether a subdirectory should not be searched for backups because it is
-// hidden, belongs to the file system, or is part of an etcd data directory.
+// isIgnoredDirectory reports whether to skip a subdirectory when searching for backups. A subdirectory
+// is skipped if it is hidden, belongs to the file system, or is part of an etcd data directory.
 func isIgnoredDirectory(name string) bool {
 	isHidden := strings.HasPrefix(name, ".") && name != "."
 	return isHidden || name == "lost+found" || name == "member" || name == "snap"
 }
 
-// list returns the snapshots in the store, newest first. It includes entries that have a Problem.
+// list returns the snapshots in the store, newest first, including entries that have a Problem.
 // An error means that the store cannot be read.
 func (s *Store) list(ctx context.Context) ([]File, error) {
 	ctx, stallTimer, cancel := withStallTimeout(ctx)
@@ -87,8 +87,8 @@ func (s *Store) listAll(ctx context.Context, progress func()) ([]File, error) {
 	return s.listLocal(progress)
 }
 
-// addSizes fetches the sizes of the newest objects, stopping at the first that is not empty. Object
-// store listings do not include sizes.
+// addSizes fetches object sizes, which object store listings do not include. It starts with the newest
+// object and stops after the first non-empty object.
 func (s *Store) addSizes(ctx context.Context, files []File) {
 	if s.bucket == nil {
 		return
@@ -110,10 +110,10 @@ func (s *Store) addSizes(ctx context.Context, files []File) {
 	}
 }
 
-// filter returns the files that may be snapshots, and the entries that may hide a snapshot, such as
+// filter returns the files that may be snapshots, along with entries that may hide a snapshot, such as
 // unreadable directories.
 func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File, error) {
-	// A local file has a path but no root only if the store's path names that file.
+	// A local file has a path without a root only if the store's path points directly at that file.
 	isSingleFile := len(all) == 1 && s.bucket == nil && all[0].root == "" && all[0].path != ""
 	if isSingleFile {
 		return all, nil // a file that is configured directly may have any name
@@ -171,12 +171,13 @@ func (s *Store) matchesByName(f File) bool {
 	}
 	matches, _ := path.Match(path.Clean(s.Config.Pattern), name) // the pattern has been validated
 
-	// Without verification, encrypted files are accepted by name. With a glob, only matching files were listed.
+	// If verification is off, encrypted files are accepted by name. If the path is a glob, every listed
+	// file already matches it.
 	isAssumedSnapshot := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaqueName.MatchString(name)
 	return matches || isAssumedSnapshot || s.Config.Glob
 }
 
-// seriesKey returns a key that is the same for files whose names differ only in their numbers. Such
+// seriesKey identifies a file's series: the files whose names differ only in their numbers. Such
 // files are usually written by the same job.
 func seriesKey(f File) string { return digits.ReplaceAllLiteralString(f.Name, "0") }
 
@@ -187,17 +188,17 @@ func (f File) hasContent() bool {
 }
 
 // detectSnapshotSeries finds snapshots whose names do not match the pattern. The result is indexed by
-// seriesKey. If one file in a series starts like a snapshot, the whole series counts. This saves a
-// request per old backup, and ensures that a damaged new backup is not overlooked.
+// seriesKey. If one file in a series begins with a snapshot header, every file in the series counts as a
+// snapshot. This saves a request per old backup and ensures that a damaged new backup is not overlooked.
 //
-// It opens every file that is newer than the newest snapshot, and one older file per series. It sets
-// the Problem of any newer file that cannot be read. An error means that the store is not responding.
+// It opens every file that is newer than the newest snapshot, plus one older file per series. If a newer
+// file cannot be read, that file's Problem is set. An error means that the store is not responding.
 func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress func()) (map[string]bool, error) {
 	isSnapshotSeries := map[string]bool{}
 	failures := map[string]int{}
 	sniffed := map[string]bool{}
-	hasNewerSnapshot := false // files are sorted newest first
-	olderOpened := 0          // counts only files that are older than the newest snapshot
+	hasNewerSnapshot := false // whether a snapshot precedes f in files, which is sorted newest first
+	olderOpened := 0          // number of opened files that are older than the newest snapshot
 
 	for i, f := range files {
 		series := seriesKey(f)
@@ -226,7 +227,7 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 		}
 
 		if errors.Is(err, errStalled) {
-			maps.Copy(sniffed, s.sniffed) // so that the next listing resumes here
+			maps.Copy(sniffed, s.sniffed) // keep all results so that the next listing resumes here
 			s.sniffed = sniffed
 			return nil, err
 		}
@@ -249,7 +250,7 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 	return isSnapshotSeries, nil
 }
 
-// sniff reports whether a file starts like a snapshot. An error means that the file could not be read.
+// sniff reports whether a file begins with a snapshot header. An error means that the file could not be read.
 func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error) {
 	r, err := s.open(ctx, f, func(int64) { progress() })
 	if _, isProblem := errors.AsType[*Problem](err); isProblem {

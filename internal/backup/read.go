@@ -34,11 +34,11 @@ type Reader struct {
 
 	source    *source
 	content   *bufio.Reader
-	remaining int64 // bytes until maxSize is reached
+	remaining int64 // bytes left before maxSize is reached
 	cleanups  []func()
 }
 
-// source reads the raw bytes of a stored file at a limited rate until ctx is done.
+// source reads a stored file's raw bytes at a limited rate until ctx is done.
 type source struct {
 	ctx        context.Context //nolint:containedctx // io.Reader takes no context
 	file       io.Reader
@@ -80,8 +80,8 @@ func (s *source) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open opens the snapshot in a file. If the error is a *Problem, the file is at fault. Any other
-// error comes from the store.
+// Open returns a reader for the snapshot in a file. If the error is a *Problem, the file is at fault.
+// Any other error comes from the store.
 func (s *Store) Open(ctx context.Context, f File) (*Reader, error) { return s.open(ctx, f, nil) }
 
 func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*Reader, error) {
@@ -110,7 +110,8 @@ func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*R
 	return r, nil
 }
 
-// withStallTimeout returns a context that is canceled with errStalled unless the timer is reset in time.
+// withStallTimeout returns a context and a timer. The context is canceled with errStalled if the timer
+// runs for stallTimeout without being reset.
 func withStallTimeout(ctx context.Context) (context.Context, *time.Timer, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
@@ -135,7 +136,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// isReadFailure reports whether a read that returned err has failed, as opposed to reaching the end of the file.
+// isReadFailure reports whether a read that returned err failed, rather than succeeding or reaching EOF.
 func (r *Reader) isReadFailure(err error) bool {
 	if r.source.err != nil {
 		return true
@@ -160,9 +161,9 @@ func (r *Reader) classifyError(err error) error {
 	return problem(ReasonDecompress, "%s: %w", r.Compression, err)
 }
 
-// isDatabase reports whether the content starts like an etcd database.
+// isDatabase reports whether the content begins with bbolt's magic number, as an etcd database does.
 func (r *Reader) isDatabase() bool {
-	head, _ := r.content.Peek(headerSize + 4)
+	head, _ := r.content.Peek(magicEnd)
 	return hasMagic(head)
 }
 

@@ -25,24 +25,25 @@ import (
 )
 
 const (
-	revisionSize = 17   // 8-byte main revision, an underscore, and 8-byte sub revision
-	maxMembers   = 1000 // limits the memory used for a damaged file
+	uint64Size   = 8                // etcd stores integers as 8 big-endian bytes
+	revisionSize = 2*uint64Size + 1 // the main revision, an underscore, and the sub-revision
+	maxMembers   = 1000             // limits the memory used for a damaged file
 )
 
-// minorVersion matches the cluster and storage versions that etcd stores, whose patch number is always 0.
+// minorVersion matches the cluster and storage versions that etcd stores. Their patch number is always 0.
 var minorVersion = regexp.MustCompile(`^[1-9]\.(0|[1-9]\d?)\.0$`)
 
 // schema decodes the entries that etcd reads at startup. Most malformed entries would make etcd
 // panic. The formats come from etcd's server/storage/schema package. Errors never contain keys,
-// values or user names.
+// values, or usernames.
 type schema struct {
 	*Contents
 
 	scheduledRevision int64 // revision of the most recently started compaction
-	hasTerm           bool  // etcd stores the term since 3.5
-	hasDowngrade      bool  // a downgrade was enabled at some point
+	hasTerm           bool  // whether the Raft term is stored, as it is in etcd 3.5 and later
+	hasDowngrade      bool  // whether a downgrade was ever enabled
 	authEnabled       bool
-	hasRoot           bool // the root user has the root role
+	hasRoot           bool // whether the root user exists and has the root role
 }
 
 // bucketDecoder decodes the entries of one bucket.
@@ -70,9 +71,9 @@ func (s *schema) addMeta(key, value []byte) error {
 	ok := true
 	switch string(key) {
 	case "consistent_index":
-		ok = len(value) == 8
+		ok = len(value) == uint64Size
 	case "term":
-		ok = len(value) == 8
+		ok = len(value) == uint64Size
 		s.hasTerm = true
 	case "finishedCompactRev":
 		s.CompactRevision, ok = parseRevision(value)
@@ -117,6 +118,7 @@ func (s *schema) addMember(key, value []byte) error {
 		Name     string   `json:"name"`
 		PeerURLs []string `json:"peerURLs"`
 	}
+	// The key is the member ID in hexadecimal.
 	ok := json.Unmarshal(value, &member) == nil && strconv.FormatUint(member.ID, 16) == string(key)
 
 	if len(s.Members) < maxMembers {
@@ -148,8 +150,8 @@ func (s *schema) addAlarm(key, _ []byte) error {
 	return nil
 }
 
-// checkLease decodes a lease manually, because its protobuf type is part of the etcd server module. A
-// lease has three integer fields: ID, TTL and remaining TTL.
+// checkLease decodes a lease by hand to avoid importing etcd's server module, which defines the protobuf
+// type. A lease has three integer fields: ID, TTL, and remaining TTL.
 func checkLease(key, value []byte) error {
 	const (
 		idField   = 1
@@ -170,7 +172,7 @@ func checkLease(key, value []byte) error {
 		value = value[length:]
 	}
 
-	keyMatchesID := len(key) == 8 && binary.BigEndian.Uint64(key) == id
+	keyMatchesID := len(key) == uint64Size && binary.BigEndian.Uint64(key) == id
 	return malformedUnless(keyMatchesID, "a lease")
 }
 
@@ -178,10 +180,10 @@ func (s *schema) addAuth(key, value []byte) error {
 	ok := true
 	switch string(key) {
 	case "authEnabled":
-		ok = len(value) == 1 && value[0] <= 1
+		ok = len(value) == 1 && value[0] <= 1 // a single byte, 0 or 1
 		s.authEnabled = bytes.Equal(value, []byte{1})
 	case "authRevision":
-		ok = len(value) == 8
+		ok = len(value) == uint64Size
 	}
 	return malformedUnless(ok, string(key))
 }
@@ -215,8 +217,8 @@ func (s *schema) checkConsistency() error {
 		return nil
 	}
 
-	// A damaged version matters, because etcd refuses to start if the storage or cluster version is newer
-	// than its own. Before 3.6, etcd does not store the storage version, so it is inferred from the term.
+	// etcd refuses to start if the storage or cluster version is newer than its own, so a damaged version
+	// prevents a restore. Before 3.6, etcd does not record a storage version, but a stored term implies 3.5.
 	impliedStorageVersion := "3.4.0"
 	if s.hasTerm {
 		impliedStorageVersion = "3.5.0"
@@ -225,8 +227,9 @@ func (s *schema) checkConsistency() error {
 	cluster := semver.New(s.ClusterVersion)
 
 	// The storage version follows the cluster version immediately, except that the migration to 3.6
-	// may wait for a Raft snapshot. The cluster version can be older if the storage version was only
-	// inferred, after a downgrade, or in a new cluster, which has version 3.0 until all members have started.
+	// may wait for a Raft snapshot. The cluster version can be the older of the two in three cases: the
+	// storage version was only inferred, there was a downgrade, or the cluster is new. A new cluster has
+	// version 3.0 until all of its members have started.
 	awaitsMigration := storage.String() == "3.5.0" && s.ClusterVersion == "3.6.0"
 	clusterMayBeOlder := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
 	clusterTooNew := storage.LessThan(*cluster) && !awaitsMigration
@@ -263,12 +266,12 @@ func addRecord(records *usage.Records, name, value []byte) error {
 
 // parseRevision decodes a revision in etcd's storage format and returns its main part.
 func parseRevision(data []byte) (revision int64, ok bool) {
-	if len(data) != revisionSize || data[8] != '_' {
+	if len(data) != revisionSize || data[uint64Size] != '_' {
 		return 0, false
 	}
 
 	main := int64(binary.BigEndian.Uint64(data))
-	sub := int64(binary.BigEndian.Uint64(data[9:]))
+	sub := int64(binary.BigEndian.Uint64(data[uint64Size+1:]))
 	return main, main >= 0 && sub >= 0
 }
 
@@ -278,12 +281,12 @@ func tryUnmarshal(data []byte, into proto.Message) bool {
 }
 
 // hasValidWireTypes reports whether all fields of a decoded message had the correct wire type. Our
-// decoder keeps mistyped fields as unknown fields, whereas the decoder in etcd 3.6 and earlier fails.
+// decoder keeps a mistyped field as an unknown field, whereas etcd 3.6 and earlier reject the message.
 func hasValidWireTypes(message proto.Message) bool {
 	m := message.ProtoReflect()
 	for unknown := m.GetUnknown(); len(unknown) > 0; {
 		number, kind, length := protowire.ConsumeField(unknown)
-		isMistyped := m.Descriptor().Fields().ByNumber(number) != nil // a known field among the unknown ones
+		isMistyped := m.Descriptor().Fields().ByNumber(number) != nil // a known field that was kept as unknown
 		if length < 0 || kind == protowire.StartGroupType || isMistyped {
 			return false
 		}

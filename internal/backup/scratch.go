@@ -11,14 +11,14 @@ import (
 	"github.com/etcdops/etcdops/internal/disk"
 )
 
-// scratchDirectory returns the directory in which snapshots are unpacked. The fallback is /var/tmp rather
-// than /tmp, which is often kept in memory.
+// scratchDirectory returns the directory in which snapshots are unpacked. The fallback is /var/tmp
+// because /tmp is often kept in memory.
 func (s *Store) scratchDirectory() string {
 	return cmp.Or(s.Config.ScratchDirectory, os.Getenv("TMPDIR"), "/var/tmp")
 }
 
-// scratch is an unlinked temporary file, so that a killed process leaves nothing behind. After an
-// error it discards further writes, so that the checksum can still be verified.
+// scratch is a temporary file that is unlinked on creation, so a killed process leaves nothing behind.
+// After an error, further writes are discarded so that the caller can still verify the checksum.
 type scratch struct {
 	file      *os.File
 	remaining int64 // bytes that may still be written
@@ -60,7 +60,7 @@ func (s *scratch) Write(p []byte) (int, error) {
 	}
 
 	if s.err != nil {
-		// Free the space now, because reading the rest of the snapshot may take hours.
+		// Reading the rest of the snapshot may take hours, so free the space now.
 		s.err = errors.Join(s.err, s.file.Truncate(0))
 	}
 	return len(p), nil

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// settleTime is how long a file must remain unchanged to count as complete. A file with the size of a
-	// complete snapshot is read immediately, but only counts as invalid once it has remained unchanged for
-	// shortSettleTime, because some tools preallocate the space before they copy.
+	// settleTime is how long a file must remain unchanged to count as complete. A file whose size fits a
+	// complete snapshot is read immediately. However, some tools preallocate space before copying, so such
+	// a file counts as invalid only after it has remained unchanged for shortSettleTime.
 	settleTime      = time.Minute
 	shortSettleTime = 10 * time.Second
 
@@ -27,13 +27,13 @@ const (
 	minBackoff = 5 * time.Second
 	maxBackoff = 5 * time.Minute
 
-	// The search for a valid snapshot gives up after maxInvalid unusable files. For files from the last
-	// two backup intervals, the limit is maxRecentInvalid.
+	// The search for a valid snapshot gives up after maxInvalid unusable files, or after maxRecentInvalid
+	// while it is still among the files from the last two backup intervals.
 	maxInvalid       = 10
 	maxRecentInvalid = 100
 
-	// maxReadStall is how long a read may stall before it loses its turn to another store. If the
-	// read resumes later, it waits for a new turn.
+	// maxReadStall is how long a read may stall before it loses its turn under Store.Limit to another
+	// store. A read that resumes later waits for a new turn.
 	maxReadStall = 5 * time.Second
 
 	// maxUsageDirectories limits the size of the usage breakdown that stays in memory between backups.
@@ -45,13 +45,13 @@ type StoreStatus struct {
 	Checked  time.Time // time of the last listing, or zero if there has been none
 	Err      error     // why the store is down; if set, the other fields may be stale
 	Files    int       // number of files that may be snapshots
-	Newest   *File     // newest completely written file
+	Newest   *File     // newest fully written file
 	Valid    *File     // newest valid snapshot that is not known to be from another cluster
 	Problems []Problem // problems with the newest file and with unusable directory entries
 
-	// Unverified is a file that is newer than Valid and counts toward the backup age, although it is not
-	// known to be valid. That is the case if only its checksum could be verified, if the store has
-	// verify: false, or while the store's first file is being read. Empty files never count.
+	// Unverified is a file that is newer than Valid and counts toward the backup age even though it is not
+	// known to be valid. A file qualifies if only its checksum could be verified, if the store has
+	// verify: false, or if the store is still waiting for its first result. Empty files never qualify.
 	Unverified *File
 
 	Usage  *usage.Usage // space usage of the most recently read valid snapshot, or nil
@@ -77,11 +77,11 @@ func (f File) Valid() bool { return f.Verification.Valid() && !f.Invalid() }
 
 // fileState is what a store remembers about one version of a file.
 type fileState struct {
-	unchangedSince time.Time     // when it was first listed; for the initial listing, its modification time
+	unchangedSince time.Time     // when the file was first listed; in the initial listing, its modification time
 	verification   *Verification // nil until the file has been read
-	mayBeGrowing   bool          // the file was invalid, but a writer may not have finished yet
+	mayBeGrowing   bool          // whether a read was inconclusive because a writer may not have finished
 	comparison     Comparison    // latest comparison with the cluster
-	loggedReasons  []string      // reasons of the problems that have been logged
+	loggedReasons  []string      // Problem.Reason values that have already been logged
 
 	err     error         // why the last read failed
 	backoff time.Duration // current delay between attempts to read the file
@@ -115,17 +115,16 @@ func (s *Store) Refresh(ctx context.Context) error {
 	return nil
 }
 
-// setFiles replaces the list of files, keeping the state of those that have not changed. The caller
-// must hold s.mu.
+// setFiles replaces the list of files and keeps the state of unchanged files. The caller must hold s.mu.
 func (s *Store) setFiles(files []File, now time.Time) {
 	isFirstListing := s.states == nil
 	states := make(map[string]*fileState, len(files))
-	logged := map[string]bool{} // log each reason once, because a wrong setting affects every file
+	logged := map[string]bool{} // a wrong setting affects every file, so log each reason only once
 
 	for _, f := range files {
 		state := s.states[f.key()]
 		if state == nil {
-			// Prefer the local clock, because the file server's clock may be wrong. In the first listing,
+			// Prefer the local clock because the file server's clock may be wrong. In the first listing,
 			// however, only the modification time shows how long a file has been unchanged.
 			state = &fileState{unchangedSince: now}
 			if isFirstListing {
@@ -201,10 +200,11 @@ func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error
 		return false, err
 	}
 
-	var turn atomic.Pointer[limit.Turn] // atomic, because a stalled read can outlive this function
+	var turn atomic.Pointer[limit.Turn] // atomic because a stalled read can outlive this function
 	turn.Store(first)
 	defer func() { turn.Load().End() }()
 
+	// keepTurn is called as the read progresses. It extends the turn, or waits for a new turn after a stall.
 	keepTurn := func(int64) {
 		if turn.Load().Extend(maxReadStall) {
 			return
@@ -229,7 +229,7 @@ func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error
 	return err == nil && v.Valid(), nil
 }
 
-// nextToVerify returns the next file to verify, if any. It also logs the problems of already verified files.
+// nextToVerify returns the next file to verify, if any. It also logs problems with files that are already verified.
 func (s *Store) nextToVerify() (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -241,7 +241,7 @@ func (s *Store) nextToVerify() (File, bool) {
 			continue
 		}
 
-		// Search longer among recent files, because they decide whether the store has a recent backup.
+		// Search longer among recent files, which determine whether the store has a recent backup.
 		maxSkipped := maxInvalid
 		if isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval; isRecent {
 			maxSkipped = maxRecentInvalid
@@ -261,7 +261,7 @@ func (s *Store) nextToVerify() (File, bool) {
 		}
 
 		// Stop at the first valid snapshot. Also stop if only the checksum could be verified or the store has
-		// stalled, because the older files would have the same problem.
+		// stalled, since reading older files would run into the same problem.
 		isOnlyChecksummed := f.Verification.hasValidChecksum() && f.Verification.Skipped != nil
 		if f.Valid() || isOnlyChecksummed || errors.Is(state.err, errStalled) {
 			break
@@ -272,7 +272,7 @@ func (s *Store) nextToVerify() (File, bool) {
 }
 
 // checkDue reports whether a file should be read now. A file that was skipped for lack of scratch space
-// is due once there is enough room. As a side effect, checkDue delays the next check of the free space.
+// is due once there is enough room. For such a file, checkDue also schedules the next free space check.
 func (s *Store) checkDue(state *fileState) bool {
 	if s.now().Before(state.retryAt) {
 		return false
@@ -290,7 +290,7 @@ func (s *Store) checkDue(state *fileState) bool {
 	return hasRoom(s.scratchDirectory(), v.Size)
 }
 
-// recordVerification stores and logs the outcome of verifying a file, and schedules the next attempt.
+// recordVerification stores and logs the outcome of verifying a file and schedules the next attempt.
 func (s *Store) recordVerification(f File, v Verification, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -300,7 +300,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 		return
 	}
 
-	// A recently changed file may only be invalid because it is still being written, so try again later.
+	// A recently changed file may be invalid only because it is still being written, so try again later.
 	mayBeGrowing := err == nil && v.Problem != nil && s.unchangedFor(state) < shortSettleTime
 	if mayBeGrowing || errors.Is(err, errChanged) {
 		state.mayBeGrowing = true
@@ -327,7 +327,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 	}
 
 	if v.Contents != nil {
-		v.Contents.Usage = nil // only s.usage stays in memory
+		v.Contents.Usage = nil // to save memory, keep only the breakdown in s.usage
 	}
 }
 
@@ -347,7 +347,7 @@ func (s *Store) recordValid(f File) {
 	s.log.Info("snapshot verified", args...)
 }
 
-// keepUsage makes f the source of the reported space usage, and computes the change since the
+// keepUsage makes f the source of the reported space usage and computes the change since the
 // previous snapshot.
 func (s *Store) keepUsage(f File) {
 	newest := f.Verification.Contents.Usage
@@ -379,8 +379,8 @@ func (s *Store) isComplete(f File, state *fileState) bool {
 	return s.unchangedFor(state) >= settleTime
 }
 
-// unchangedFor returns how long a file has been unchanged. Objects appear atomically, so they always
-// count as settled.
+// unchangedFor returns how long a file has been unchanged. Objects in an object store appear atomically,
+// so they always count as unchanged for settleTime, as do all files if AssumeComplete is set.
 func (s *Store) unchangedFor(state *fileState) time.Duration {
 	if s.AssumeComplete || s.bucket != nil {
 		return settleTime
@@ -388,8 +388,8 @@ func (s *Store) unchangedFor(state *fileState) time.Duration {
 	return s.now().Sub(state.unchangedSince)
 }
 
-// attachResults compares f with the cluster again, and returns f with that comparison and the result of
-// its verification.
+// attachResults returns f with its Verification and Comparison set. A valid snapshot is compared with
+// the cluster again on every call.
 func (s *Store) attachResults(f File) File {
 	state := s.states[f.key()]
 	f.Verification = state.verification
@@ -402,7 +402,7 @@ func (s *Store) attachResults(f File) File {
 	return f
 }
 
-// Status returns the results of the latest calls to Refresh, Verify and Observe. It does no I/O.
+// Status returns the results of the latest calls to Refresh, Verify, and Observe. It does no I/O.
 func (s *Store) Status() StoreStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -460,7 +460,7 @@ func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool
 	return !s.Config.Verify || awaitsFirstResult
 }
 
-// addProblems adds problems, keeping only the first one for each reason.
+// addProblems appends each problem unless r already has a problem with the same reason.
 func (r *StoreStatus) addProblems(problems ...Problem) {
 	for _, p := range problems {
 		if !slices.ContainsFunc(r.Problems, func(other Problem) bool { return other.Reason == p.Reason }) {
@@ -469,7 +469,7 @@ func (r *StoreStatus) addProblems(problems ...Problem) {
 	}
 }
 
-// problems returns the problems of a completely written file.
+// problems returns the problems found in a fully written file.
 func (s *Store) problems(f File, state *fileState) []Problem {
 	switch v := f.Verification; {
 	case state.err != nil:

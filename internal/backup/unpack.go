@@ -20,10 +20,29 @@ import (
 const (
 	// maxZstdWindow is the largest supported window in bytes. The zstd command has the same default limit.
 	maxZstdWindow = 128 << 20
-	// maxArchiveSearchBytes is how many bytes of an archive are searched for a snapshot.
+	// maxArchiveSearchBytes limits how far into an archive to search for a snapshot.
 	maxArchiveSearchBytes = 256 << 20
 
-	zipMagic = "PK\x03\x04"
+	// entryOverhead is added to each archive entry's size during that search so that an archive with
+	// countless empty entries also reaches the limit.
+	entryOverhead = 512
+
+	// tarBlockSize is the size of a tar header in bytes.
+	tarBlockSize = 512
+
+	// The first bytes of each file format.
+	gzipMagic  = "\x1f\x8b"
+	zstdMagic  = "\x28\xb5\x2f\xfd"
+	bzip2Magic = "BZh"
+	zipMagic   = "PK\x03\x04"
+	xzMagic    = "\xfd7zXZ\x00"
+	lz4Magic   = "\x04\x22\x4d\x18"
+
+	// zstdSkippableMagic marks a skippable frame, which pzstd writes first. The low four bits may vary.
+	zstdSkippableMagic = 0x184d2a50
+
+	// maxZipDescriptorSize is the size in bytes of a zip64 data descriptor: a signature, a CRC, and two sizes.
+	maxZipDescriptorSize = 24
 
 	// Zip compression methods.
 	zipStored   = 0
@@ -39,30 +58,30 @@ const (
 
 var errNotInArchive = problem(ReasonNotSnapshot, "the archive contains no etcd snapshot")
 
-// unpack detects the compression and archive format from the first bytes, and sets r.content. A plain
-// snapshot cannot be mistaken for any of these formats, because it starts with page ID 0 (eight zero bytes).
+// unpack detects the compression and archive formats from the first bytes and sets r.content. A plain
+// snapshot starts with page ID 0 (eight zero bytes), so it cannot be mistaken for any of these formats.
 func (r *Reader) unpack() error {
 	in := bufio.NewReaderSize(r.source, readBufferSize)
-	magic, _ := in.Peek(6) // returns fewer bytes for a short file
+	magic, _ := in.Peek(len(xzMagic)) // the longest magic number; a short file returns fewer bytes
 	begins := func(prefix string) bool { return bytes.HasPrefix(magic, []byte(prefix)) }
-	isSkippableFrame := len(magic) >= 4 && binary.LittleEndian.Uint32(magic)&^0xf == 0x184d2a50 // written by pzstd
+	isSkippableFrame := len(magic) >= len(zstdMagic) && binary.LittleEndian.Uint32(magic)&^0xf == zstdSkippableMagic
 
 	var content io.Reader = in
 	var err error
 	switch {
-	case begins("\x1f\x8b"):
+	case begins(gzipMagic):
 		r.Compression = "gzip"
 		content, err = gzip.NewReader(in)
-	case begins("\x28\xb5\x2f\xfd"), isSkippableFrame:
+	case begins(zstdMagic), isSkippableFrame:
 		r.Compression = "zstd"
 		content, err = r.unzstd(in)
-	case begins("BZh"):
+	case begins(bzip2Magic):
 		r.Compression = "bzip2"
 		content = bzip2.NewReader(in)
 	case begins(zipMagic):
 		r.Compression = "zip"
 		content, err = unzip(in)
-	case begins("\xfd7zXZ\x00"), begins("\x04\x22\x4d\x18"):
+	case begins(xzMagic), begins(lz4Magic):
 		err = problem(ReasonFormat, "xz and lz4 are not supported: use gzip, zstd or bzip2, or set verify: false")
 	}
 
@@ -71,8 +90,8 @@ func (r *Reader) unpack() error {
 	}
 	r.content = bufio.NewReaderSize(content, readBufferSize)
 
-	// Peek reports a read error only once, so it must be handled here.
-	head, err := r.content.Peek(sectorSize)
+	// Peek reports a read error only once, so handle the error here.
+	head, err := r.content.Peek(tarBlockSize)
 	if r.isReadFailure(err) {
 		return r.classifyError(err)
 	}
@@ -95,7 +114,7 @@ func (r *Reader) unpack() error {
 // isTarHeader reports whether head is the first block of a tar archive.
 func isTarHeader(head []byte) bool {
 	const tarMagicOffset = 257
-	return len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[tarMagicOffset:], []byte("ustar"))
+	return len(head) == tarBlockSize && !hasMagic(head) && bytes.HasPrefix(head[tarMagicOffset:], []byte("ustar"))
 }
 
 // unzstd returns a zstd decoder that is released when r is closed.
@@ -132,12 +151,12 @@ func untar(in io.Reader) (*bufio.Reader, error) {
 			return entry, nil
 		}
 
-		searched += sectorSize + min(header.Size, maxArchiveSearchBytes)
+		searched += entryOverhead + min(header.Size, maxArchiveSearchBytes)
 	}
 	return nil, errNotInArchive
 }
 
-// unzip returns the first snapshot in a zip archive, such as a k3s, RKE2 or RKE1 backup. Unlike
+// unzip returns the first snapshot in a zip archive, such as a k3s, RKE2, or RKE1 backup. Unlike
 // archive/zip, it does not need random access.
 func unzip(in *bufio.Reader) (io.Reader, error) {
 	entry := bufio.NewReaderSize(nil, readBufferSize)
@@ -157,15 +176,15 @@ func unzip(in *bufio.Reader) (io.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		searched += sectorSize + skipped
+		searched += entryOverhead + skipped
 
-		// The next header may come after a data descriptor of up to 24 bytes.
-		ahead, _ := in.Peek(24 + len(zipMagic))
+		// An optional data descriptor may precede the next header.
+		ahead, _ := in.Peek(maxZipDescriptorSize + len(zipMagic))
 		next := bytes.Index(ahead, []byte(zipMagic))
 		if next < 0 {
 			break
 		}
-		_, _ = in.Discard(next) // cannot fail, because the bytes are buffered
+		_, _ = in.Discard(next) // cannot fail because the bytes are buffered
 	}
 	return nil, errNotInArchive
 }
@@ -195,7 +214,7 @@ func nextZipEntry(in *bufio.Reader) (name string, content io.Reader, err error) 
 	}
 	name = string(nameAndExtra[:header.NameLength])
 
-	// A deflate stream marks its own end, but an uncompressed entry can only be read if its size is known.
+	// A deflate stream marks its own end, but an uncompressed entry can be read only if its size is known.
 	encrypted := header.Flags&zipEncrypted != 0
 	hasSize := header.Flags&zipSizeAfterData == 0 && header.StoredSize != zip64Size
 	isDirectory := strings.HasSuffix(name, "/")
@@ -212,8 +231,8 @@ func nextZipEntry(in *bufio.Reader) (name string, content io.Reader, err error) 
 }
 
 // isSnapshotEntry reports whether an archive entry is a snapshot. The database file in a data directory
-// (member/snap/db) starts with the same bytes, but does not count.
+// (member/snap/db) starts with the same bytes but is not a snapshot.
 func isSnapshotEntry(name string, content *bufio.Reader) bool {
-	head, _ := content.Peek(headerSize + 4)
+	head, _ := content.Peek(magicEnd)
 	return hasMagic(head) && !strings.HasSuffix(name, "snap/db")
 }

@@ -17,20 +17,19 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// sectorSize is a disk sector in bytes. Every database size is a multiple of it, and it is also the size of
-// a tar header.
+// sectorSize is the size of a disk sector in bytes. A database's size is always a multiple of sectorSize.
 const sectorSize = 512
 
 // DefaultQuota is the database size in bytes at which etcd raises the NOSPACE alarm if
 // --quota-backend-bytes is not set.
 const DefaultQuota = 2 << 30
 
-// Verification is the result of verifying a snapshot. The snapshot is invalid if Problem is set, of unknown
-// validity if Skipped is set, and valid otherwise.
+// Verification is the result of verifying a snapshot. If Problem is set, the snapshot is invalid. If Skipped
+// is set, its validity is unknown. Otherwise, it is valid.
 type Verification struct {
 	At          time.Time // when the verification finished
 	Problem     *Problem  // why the snapshot is invalid, or nil
-	Skipped     *Problem  // why it could not be fully verified, or nil
+	Skipped     *Problem  // why the snapshot could not be fully verified, or nil
 	Contents    *Contents // set for a valid snapshot or an intact copy of a database file
 	Compression string    // see Reader.Compression
 	Size        int64     // decompressed size in bytes
@@ -46,7 +45,7 @@ func (v *Verification) hasValidChecksum() bool {
 }
 
 // Warnings returns the conditions that would keep a restored cluster from working until an operator
-// intervenes. quota is the quota of the restored members in bytes, or 0 if it is unknown.
+// intervenes. quota is the restored members' quota in bytes, or 0 if unknown.
 func (v *Verification) Warnings(quota int64) []Problem {
 	if v == nil || v.Contents == nil {
 		return nil
@@ -108,7 +107,7 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64
 			return v, nil
 		}
 
-		// The problem only counts if the file did not change during the read.
+		// The problem counts only if the file did not change during the read.
 		v.Problem = p
 		return v, s.checkUnchanged(ctx, f)
 	})
@@ -155,7 +154,8 @@ func (s *Store) verify(ctx context.Context, f File, v *Verification, progress fu
 		file = scratchCopy.file
 	}
 
-	// A copy of a member's database file has no checksum. It is invalid, but its contents are still reported.
+	// A copy of a member's database file has no checksum. Such a copy is invalid, but its contents are
+	// still reported.
 	checksumErr := v.verifyChecksum(content)
 	p, _ := errors.AsType[*Problem](checksumErr)
 	isDatabaseFile := p != nil && p.Reason == ReasonNoChecksum
@@ -186,11 +186,11 @@ func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
 	return p.file.ReadAt(buffer, offset)
 }
 
-// verifyChecksum reads the whole snapshot, and checks its size and the SHA-256 checksum that follows the
-// database.
+// verifyChecksum reads the whole snapshot, sets v.Size and v.SHA256, and checks both. A snapshot is a
+// database followed by its SHA-256 checksum.
 func (v *Verification) verifyChecksum(r io.Reader) error {
 	hash := sha256.New()
-	buffer := make([]byte, 1<<20)
+	buffer := make([]byte, 1<<20) // large enough for the first read to include both meta pages
 	var header meta
 	tailSize := 0 // number of bytes at the start of buffer that may be the trailing checksum
 
@@ -210,7 +210,7 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 		v.Size += int64(n)
 		tailSize += n
 
-		// Hash all but the last sha256.Size bytes, and move those to the start of the buffer.
+		// Hash all but the last sha256.Size bytes, and move those bytes to the start of the buffer.
 		if bodySize := tailSize - sha256.Size; bodySize > 0 {
 			hash.Write(buffer[:bodySize])
 			tailSize = copy(buffer, buffer[bodySize:tailSize])
@@ -254,8 +254,8 @@ func parseFileHeader(data []byte) (meta, error) {
 	return parseMeta(data), nil
 }
 
-// readFull is like io.ReadFull, but returns io.EOF after a partial read. An interrupted download returns
-// io.ErrUnexpectedEOF, which must not be mistaken for the end of a short file.
+// readFull is like io.ReadFull, but returns io.EOF rather than io.ErrUnexpectedEOF after a partial read. An
+// interrupted download also returns io.ErrUnexpectedEOF and must not be mistaken for the end of the file.
 func readFull(r io.Reader, buffer []byte) (n int, err error) {
 	for n < len(buffer) && err == nil {
 		var read int
@@ -265,5 +265,6 @@ func readFull(r io.Reader, buffer []byte) (n int, err error) {
 	return n, err
 }
 
-// isCompleteSize reports whether a complete, uncompressed snapshot can have the given size.
+// isCompleteSize reports whether a complete, uncompressed snapshot can have the given size: a whole number
+// of sectors plus a checksum.
 func isCompleteSize(size int64) bool { return size%sectorSize == sha256.Size }
