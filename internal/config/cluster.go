@@ -15,35 +15,35 @@ import (
 	"slices"
 	"strings"
 	"time"
-	_ "time/tzdata" // for time_zone, because the container images contain only the binary
+	_ "time/tzdata" // needed for time_zone because the container images contain only the binary
 
 	"github.com/alecthomas/units"
 )
 
-// Cluster configures the connection to one etcd cluster and what is monitored in it.
+// Cluster configures how to connect to one etcd cluster and what to monitor.
 type Cluster struct {
-	// Name of the cluster, which must be unique across all files. It is used as the `cluster` label and as the
-	// `cluster` parameter of `/probe`.
+	// Name of the cluster, used as the `cluster` label and as the `cluster` parameter of `/probe`. It must be unique
+	// across all configuration files.
 	Name string `yaml:"name"`
 	// Labels that `/sd` and `/sd/native` add to the cluster's targets, such as `team: payments`. Label names that
-	// are already used by metrics or alerts are rejected.
+	// metrics or alerts already use are rejected.
 	Labels map[string]string `yaml:"labels" type:"mapping of label names to values"`
-	// Client URLs of the members, in the same formats as for etcdctl: `https://HOST:PORT`, `http://HOST:PORT`,
-	// `HOST:PORT`, or a socket such as `unix:///run/etcd.sock` or `unixs://NAME:PORT`. `HOST:PORT` and `unix:` use
-	// TLS if `tls` is set. Relative socket paths are resolved against the working directory.
+	// Client URLs of the members, in the formats that etcdctl accepts: `https://HOST:PORT`, `http://HOST:PORT`,
+	// `HOST:PORT`, or a socket such as `unix:///run/etcd.sock` or `unixs://NAME:PORT`. `HOST:PORT` and `unix:`
+	// endpoints use TLS if `tls` is set. Relative socket paths are resolved against the working directory.
 	Endpoints []string `yaml:"endpoints" type:"list of URLs"`
-	// Whether to also connect to the client URLs in the member list.
+	// Whether to also connect to the client URLs in etcd's member list.
 	Discover bool `yaml:"discover"`
-	// Networks that discovered URLs must belong to. If the list is empty, any network is allowed.
+	// Networks in which discovered client URLs are allowed. An empty list allows any network.
 	AllowCIDRs []netip.Prefix `yaml:"allow_cidrs"`
-	// Path to kubeadm's static pod manifest for etcd on this host. It provides defaults for `endpoints`, `tls`,
-	// `data_dirs` and `wal_dirs`. The exporter also monitors the certificates named in the manifest and the API
-	// server's client certificate, if their files exist.
+	// Path to kubeadm's static pod manifest for etcd on this host. The manifest provides defaults for `endpoints`,
+	// `tls`, `data_dirs`, and `wal_dirs`. The exporter also monitors the certificates named in the manifest and the
+	// API server's client certificate, if those files exist.
 	KubeadmManifest string `yaml:"kubeadm_manifest" type:"file"`
-	// Whether an exporter runs next to every member, as in a DaemonSet. The local member is the one in
-	// `kubeadm_manifest`, or otherwise the first entry in `endpoints`. Every exporter checks all members, but only
-	// one of them runs the `keyspace`, `hash` and `writers` collectors, and `/sd/native` lists only the local
-	// member. The remediator ignores this field.
+	// Whether an exporter runs next to every member, as in a DaemonSet. Every exporter checks all members, but only
+	// one exporter runs the `keyspace`, `hash`, and `writers` collectors, and `/sd/native` lists only the local
+	// member. The local member is taken from `kubeadm_manifest` if that is set, and is otherwise the first entry in
+	// `endpoints`. The remediator ignores this field.
 	ExporterPerMember bool `yaml:"exporter_per_member"`
 	// TLS settings for connections to etcd.
 	TLS TLS `yaml:"tls"`
@@ -54,17 +54,17 @@ type Cluster struct {
 	// URL at which each member serves `/metrics`, keyed by client URL. Set this for members that use
 	// `--listen-metrics-urls`.
 	MetricsURLs map[string]string `yaml:"metrics_urls" type:"mapping of client URLs to URLs"`
-	// Data directories of the members on this host, keyed by client URL. They are used to measure free disk space.
+	// Data directories of the members on this host, keyed by client URL. Set this to measure free disk space.
 	DataDirs map[string]string `yaml:"data_dirs" type:"mapping of client URLs to directories"`
 	// Write-ahead log directories on this host, keyed by client URL. Set this for members that keep the log on a
 	// separate disk. Defaults to `member/wal` in the data directory, if the exporter can access it.
 	WALDirs map[string]string `yaml:"wal_dirs" type:"mapping of client URLs to directories"`
-	// Additional PEM files whose certificates are monitored for expiry, such as those of etcd clients. They are read
-	// on every scrape. If a file is missing or invalid, the `tls` collector reports a failure but still exports the
-	// other certificates.
+	// Additional PEM files whose certificates are monitored for expiry, such as the certificates of etcd clients. The
+	// files are read on every scrape. If a file is missing or invalid, the `tls` collector reports a failure but still
+	// exports metrics for the other certificates.
 	CertificateFiles []string `yaml:"certificate_files" type:"list of files"`
-	// Prefixes under which keys are counted. If none of them matches any key, the total number of keys is exported
-	// without groups. Set this to `[]` to disable key counts.
+	// Prefixes under which keys are counted. If there are no keys under any of the prefixes, only the total number of
+	// keys is exported. Set this to `[]` to disable key counts.
 	Keyspaces []Keyspace `yaml:"keyspaces" default:"[{prefix: /registry/}, {prefix: /registry/events/, interval: 30s, max_groups: 500}]"`
 	// Stores that hold the cluster's snapshots.
 	Backups []Backup `yaml:"backups"`
@@ -92,10 +92,10 @@ type CertificateFile struct {
 	Path      string
 	Host      string // the host on which the file is stored; empty if unknown
 	APIServer bool   // whether it is kube-apiserver's client certificate
-	Optional  bool   // whether it may be missing, because it was not configured explicitly
+	Optional  bool   // whether the file may be missing, as it was not configured explicitly
 }
 
-// WatchedCertificates returns kubeadm's certificate files, followed by the configured ones.
+// WatchedCertificates returns kubeadm's certificate files, followed by the files in certificate_files.
 func (c Cluster) WatchedCertificates() []CertificateFile {
 	files := slices.Clone(c.KubeadmCertificates)
 	for _, path := range c.CertificateFiles {
@@ -104,8 +104,8 @@ func (c Cluster) WatchedCertificates() []CertificateFile {
 	return files
 }
 
-// Equal reports whether two configurations are the same, so that a reload can keep the cluster's collectors running.
-// It ignores the contents of certificate and password files, which are reloaded separately.
+// Equal reports whether two configurations are the same, in which case a reload can keep the cluster's collectors
+// running. It ignores the contents of certificate and password files, which are reloaded separately.
 func (c Cluster) Equal(other Cluster) bool { return reflect.DeepEqual(c, other) }
 
 // check validates the cluster, normalizes its URLs, and fills in the settings from kubeadm's manifest.
@@ -167,8 +167,8 @@ func (c *Cluster) checkBackups(at location) {
 	}
 }
 
-// checkKubeadmEndpoint reports the settings that cannot work if no endpoint matches the member in
-// kubeadm's manifest.
+// checkKubeadmEndpoint reports an error or a warning if no endpoint matches the member in kubeadm's manifest
+// and another setting depends on that match.
 func (c *Cluster) checkKubeadmEndpoint(at location) {
 	if c.KubeadmEndpoint != "" {
 		return
@@ -235,14 +235,14 @@ func (c *Cluster) normalizeMemberKeys(at location, in map[string]string) map[str
 	return out
 }
 
-// TLS configures the TLS connections to etcd. Its files are reloaded when they change.
+// TLS configures the TLS connections to etcd. Certificate and key files are reloaded when they change.
 type TLS struct {
-	// PEM file with the CA certificates that verify the members' certificates. Defaults to the system's CA
+	// PEM file with the CA certificates used to verify the members' certificates. Defaults to the system's CA
 	// certificates.
 	CAFile string `yaml:"ca_file" type:"file"`
 	// PEM file with the client certificate.
 	CertFile string `yaml:"cert_file" type:"file"`
-	// PEM file with the private key of the client certificate.
+	// PEM file with the client certificate's private key.
 	KeyFile string `yaml:"key_file" type:"file"`
 	// Server name to verify in the members' certificates. Defaults to the host in the URL.
 	ServerName string `yaml:"server_name"`
@@ -278,10 +278,10 @@ func (t *TLS) check(at location) {
 type Auth struct {
 	// Name of the etcd user.
 	Username string `yaml:"username"`
-	// File that contains the user's password. It is reloaded when it changes.
+	// File that contains the user's password. The file is reloaded when it changes.
 	PasswordFile string `yaml:"password_file" type:"file"`
 
-	// Password replaces PasswordFile if the password comes from etcdctl's environment variables.
+	// Password is used instead of PasswordFile if the password comes from etcdctl's environment variables.
 	Password Raw `yaml:"-"`
 }
 
@@ -305,7 +305,8 @@ func (a *Auth) check(at location) {
 
 // warnIfWorldReadable adds a warning if a file that contains a secret is world-readable.
 func (l location) warnIfWorldReadable(file string) {
-	if info, err := os.Stat(file); err == nil && info.Mode()&0o004 != 0 {
+	const readableByOthers = 0o004
+	if info, err := os.Stat(file); err == nil && info.Mode()&readableByOthers != 0 {
 		l.warnf("every user on this host can read the file: restrict it with chmod o-r")
 	}
 }
@@ -314,43 +315,44 @@ func (l location) warnIfWorldReadable(file string) {
 type Keyspace struct {
 	// Key prefix to count, such as `/registry/`.
 	Prefix string `yaml:"prefix"`
-	// Interval between scans.
+	// Interval between scans of the prefix.
 	Interval time.Duration `yaml:"interval" default:"1m"`
-	// Maximum number of groups (resources, or namespaces for events) that get their own series. The remaining groups
-	// are summed up as `__other__`.
+	// Maximum number of groups that get their own series. Keys are grouped by resource, and events by namespace. The
+	// remaining groups are combined into `__other__`.
 	MaxGroups int `yaml:"max_groups" default:"200"`
 }
 
 // Backup configures a store of snapshots. Exactly one of Path and ObjStore is set.
 type Backup struct {
-	// Name of the store, which must be unique within the cluster. It is used as the `store` label.
+	// Name of the store, used as the `store` label. It must be unique within the cluster.
 	Name string `yaml:"name"`
 	// Path to a directory or a single file, or a glob pattern that matches files.
 	Path string `yaml:"path" type:"file or directory"`
 	// Object store to use instead of `path`.
 	ObjStore *ObjStore `yaml:"objstore"`
-	// Glob pattern for snapshot file names, including files in subdirectories. A pattern that contains a slash is
-	// matched against the whole path within the store, as in `*/etcd.backup.gz` or `./*.db`.
+	// Glob pattern that selects snapshots by file name, including in subdirectories. A pattern that contains a slash,
+	// such as `*/etcd.backup.gz` or `./*.db`, is matched against the whole path within the store.
 	Pattern string `yaml:"pattern" default:"\"*.db\""`
 	// Expected interval between snapshots.
 	Interval time.Duration `yaml:"interval" default:"24h"`
-	// How often to list the store. Defaults to 30s for `path` and 5m for `objstore`.
+	// How often to list the files in the store. Defaults to 30s for `path` and 5m for `objstore`.
 	CheckInterval time.Duration `yaml:"check_interval"`
 	// Whether to verify the newest snapshot.
 	Verify bool `yaml:"verify" default:"true"`
 	// Layout of the timestamp in file or directory names. Use a Go time layout such as `20060102-150405`, or `unix`
 	// for Unix time in seconds. By default, the file's modification time is used.
 	TimeFromName string `yaml:"time_from_name"`
-	// Time zone for `time_from_name` if the layout does not include one, such as `Europe/Berlin`.
+	// Time zone of the timestamps in file names, such as `Europe/Berlin`. It applies only if the `time_from_name`
+	// layout includes no time zone.
 	TimeZone string `yaml:"time_zone" default:"UTC"`
 	// Maximum rate at which snapshots are read. 0 means no limit.
 	MaxBytesPerSecond units.Base2Bytes `yaml:"max_bytes_per_second"`
 	// Directory in which compressed and remote snapshots are unpacked. Defaults to `$TMPDIR`, or to `/var/tmp` if
-	// that is not set.
+	// the variable is not set.
 	ScratchDirectory string `yaml:"scratch_directory" type:"directory"`
 	// File to which `etcd_restore_drill` writes its result.
 	DrillResultFile string `yaml:"drill_result_file" type:"file"`
-	// Expected interval between restore drills. It only applies if `drill_result_file` is set.
+	// Expected interval between restore drills. Applies only if `drill_result_file` is set.
 	DrillInterval time.Duration `yaml:"drill_interval" default:"168h"`
 
 	// Glob is true if Path is a glob pattern.
@@ -369,7 +371,7 @@ func (b *Backup) Directory() string {
 	return b.Path
 }
 
-// check validates the store, and sets Glob and the default check interval.
+// check validates the store. It also sets Glob and applies the default check interval.
 func (b *Backup) check(at location) {
 	if b.Name == "" {
 		at.field("name").errorf("a name is required for the store label")
@@ -417,18 +419,22 @@ func (b *Backup) checkTimeSettings(at location) {
 
 // ObjStore configures an object store in the format that Thanos uses.
 type ObjStore struct {
-	// Type of the object store: `S3`, `GCS` or `AZURE`.
+	// Type of the object store: `S3`, `GCS`, or `AZURE`.
 	Type string `yaml:"type"`
-	// Provider-specific settings, in the same format as for Thanos.
+	// Provider-specific settings, in the format that Thanos uses.
 	Config Raw `yaml:"config"`
-	// File that contains `type` and `config`, as an alternative to setting them here.
+	// File that contains `type`, `config`, and optionally `prefix`, as an alternative to setting them here. The file
+	// is reread on every access to the store, so credentials can be rotated without a reload. Once a prefix is in use,
+	// however, a new `prefix` in the file takes effect only when the store is reopened: after a restart, or after a
+	// change to cluster settings such as `backups`. A reload alone does not reopen the store.
 	ConfigFile string `yaml:"config_file" type:"file"`
-	// Prefix of the object names. Objects outside it are ignored.
+	// Prefix under which the snapshots are stored. All other objects are ignored. Takes precedence over a `prefix` in
+	// `config_file`.
 	Prefix string `yaml:"prefix"`
 }
 
-// SocketPath returns the path in a socket URL such as unix:///run/etcd.sock, unix://NAME:PORT or unixs:etcd.sock. ok
-// is false if the URL has another scheme.
+// SocketPath returns the path in a socket URL such as unix:///run/etcd.sock, unix://NAME:PORT, or unixs:etcd.sock.
+// It returns false if the URL has another scheme.
 func SocketPath(rawURL string) (path string, ok bool) {
 	scheme, rest, _ := strings.Cut(rawURL, ":")
 	return strings.TrimPrefix(rest, "//"), scheme == "unix" || scheme == "unixs"
@@ -470,7 +476,7 @@ func (c *Cluster) clientURL(raw string) (string, error) {
 	return u.Scheme + "://" + u.Host, nil
 }
 
-// parseURL validates an HTTP or HTTPS URL and normalizes its host. Errors omit the URL, because it may
+// parseURL validates an HTTP or HTTPS URL and normalizes its host. Errors omit the URL because it may
 // contain a password.
 func parseURL(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
@@ -491,7 +497,7 @@ func parseURL(raw string) (*url.URL, error) {
 	return u, nil
 }
 
-// isPlainHTTPURL reports whether u is an HTTP or HTTPS URL with a host, and without a query or fragment.
+// isPlainHTTPURL reports whether u is an HTTP or HTTPS URL that has a host but no query or fragment.
 func isPlainHTTPURL(u *url.URL) bool {
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
 	return isHTTP && u.Hostname() != "" && u.RawQuery == "" && u.Fragment == ""

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package config reads the configuration that all etcdops binaries share. It comes from a YAML file,
-// or from flags that describe a single cluster.
+// Package config reads the configuration that all etcdops binaries share. The configuration comes from a
+// YAML file or from flags that describe a single cluster.
 //
-// docs/configuration.md is generated from the comments and struct tags of the fields. These tags are used:
+// docs/configuration.md is generated from the field comments and the following struct tags:
 //
 //   - default holds the default value, in YAML.
-//   - zero allows a field with a default to be set to zero, and describes what zero means.
-//   - type is the type to show in the documentation. If it mentions a file or a directory, relative
-//     paths are resolved against the directory of the configuration file.
+//   - zero allows a field with a default to be set to zero and describes what zero means.
+//   - type is the type to show in the documentation. If the tag mentions a file or a directory, relative
+//     paths are resolved against the configuration file's directory.
 //
 // Each type validates its fields in a method named check.
 package config
@@ -30,12 +30,13 @@ import (
 
 // Config is the content of a configuration file.
 type Config struct {
-	// The etcd clusters to connect to. At least one is required, unless `cluster_files` is set.
+	// The etcd clusters to connect to. At least one is required unless `cluster_files` is set.
 	Clusters []Cluster `yaml:"clusters"`
-	// Glob patterns for files with more clusters, such as `clusters/*.yml`. Changes take effect within 5 seconds,
-	// without a reload. Each file contains a `clusters` field, a list of clusters, or a single cluster.
+	// Glob patterns for files that define additional clusters, such as `clusters/*.yml`. Each file contains a
+	// `clusters` field, a list of clusters, or a single cluster. Changes to these files take effect within 5 seconds,
+	// without a reload.
 	ClusterFiles []string `yaml:"cluster_files" type:"list of file patterns"`
-	// Settings for automated remediation. Only etcd_remediator uses them.
+	// Settings for automated remediation. Used only by etcd_remediator.
 	Remediation *Remediation `yaml:"remediation"`
 
 	// Failed lists the clusters with an invalid file or missing credentials. A cluster that used to be valid is also
@@ -45,8 +46,8 @@ type Config struct {
 	Warnings []string `yaml:"-"`
 }
 
-// Load reads a configuration file and its cluster files. Unlike Loader.Load, it returns an error even if only one
-// cluster is invalid. The error has one line per problem.
+// Load reads a configuration file and its cluster files. Unlike Loader.Load, it returns an error if any cluster is
+// invalid. The error has one line per problem.
 func Load(file string) (*Config, error) { return requireAllClusters(NewLoader(file).Load()) }
 
 // Parse is like Load, but takes the content of the main file instead of reading it.
@@ -54,7 +55,7 @@ func Parse(file string, data []byte) (*Config, error) {
 	return requireAllClusters(NewLoader(file).parse(data))
 }
 
-// requireAllClusters turns failed clusters into an error.
+// requireAllClusters passes through the result of a load, but returns an error if any cluster has failed.
 func requireAllClusters(c *Config, err error) (*Config, error) {
 	if err != nil {
 		return nil, err
@@ -86,7 +87,7 @@ func parseYAML(data []byte) (*yaml.Node, error) {
 	return document.Content[0], nil
 }
 
-// diagnostics collects the problems and warnings that are found in a configuration.
+// diagnostics collects the problems and warnings found in a configuration.
 type diagnostics struct {
 	file     string            // empty if the configuration comes from flags
 	lines    map[string]int    // line number of each field in the file, by path
@@ -99,7 +100,7 @@ func newDiagnostics(file string) *diagnostics {
 	return &diagnostics{file: file, lines: map[string]int{}}
 }
 
-// maxProblems limits how many problems are reported, because later ones often result from earlier ones.
+// maxProblems limits how many problems are reported. Later problems are often caused by earlier mistakes.
 const maxProblems = 10
 
 // problem is an error in the configuration.
@@ -179,8 +180,8 @@ func (l location) warnf(format string, args ...any) {
 	l.warnings = append(l.warnings, text)
 }
 
-// message prefixes a text with the flag that set the field, or otherwise with the file, line and path. For a field
-// that is not in the file, it uses the line of the nearest enclosing field.
+// message formats a message and prefixes it with the flag that set the field or, if there is no such flag, with the
+// file, line, and path. For a field that is not in the file, it uses the line of the nearest enclosing field.
 func (l location) message(format string, args ...any) (line int, text string) {
 	text = fmt.Sprintf(format, args...)
 	for path := l.path; path != ""; path = parentPath(path) {
@@ -204,7 +205,7 @@ func parentPath(path string) string {
 	return path[:i]
 }
 
-// uniqueValues reports values that are added more than once.
+// uniqueValues is a set that reports an error when a non-empty value is added twice.
 type uniqueValues map[string]bool
 
 func (u uniqueValues) add(at location, value string) {
@@ -223,8 +224,8 @@ func checkName(at location, name string) {
 	}
 }
 
-// readFile is like os.ReadFile, but omits the file name from errors. A user may have entered the secret itself
-// instead of the name of its file.
+// readFile is like os.ReadFile, but omits the file name from errors in case the user entered the secret itself
+// instead of a file name.
 func readFile(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)
 	return data, withoutFileName(err)

@@ -79,7 +79,7 @@ spec:
 	return dir
 }
 
-// example returns the file that docs/configuration.md shows, with the kubeadm manifest moved to dir.
+// example returns the example from docs/configuration.md, changed to use the kubeadm manifest in dir.
 func example(t testing.TB, dir string) string {
 	t.Helper()
 
@@ -137,7 +137,7 @@ func TestExample(t *testing.T) {
 	}
 }
 
-// TestMisspelledFields misspells each field of the example in turn and expects an error, because an
+// TestMisspelledFields misspells each field of the example in turn and expects an error, since a silently
 // ignored field could be a safety limit. It also verifies that the example contains every field.
 func TestMisspelledFields(t *testing.T) {
 	dir := fixtureDir(t)
@@ -148,7 +148,7 @@ func TestMisspelledFields(t *testing.T) {
 	walkKeys(&root, "", func(path string, key *yaml.Node) {
 		inExample[path] = true
 		if strings.Contains(path, "objstore.config.") || strings.Contains(path, "labels.") {
-			return // Thanos validates the former, and the user chooses the latter.
+			return // objstore validates its own settings, and label names are arbitrary
 		}
 
 		key.Value += "x"
@@ -177,7 +177,7 @@ func walkKeys(n *yaml.Node, path string, visit func(path string, key *yaml.Node)
 		return
 	}
 
-	for i := 0; i < len(n.Content); i += 2 {
+	for i := 0; i < len(n.Content); i += 2 { // keys and values alternate
 		key := n.Content[i]
 		keyPath := strings.TrimPrefix(path+"."+key.Value, ".")
 		visit(keyPath, key)
@@ -491,7 +491,7 @@ func TestErrors(t *testing.T) {
 			want: "prefix: invalid prefix",
 		},
 		{
-			name: "prune prefix below a namespace",
+			name: "prune prefix within a namespace",
 			text: policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/events/a/b/}}\n",
 			want: "prefix: invalid prefix",
 		},
@@ -531,10 +531,12 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestErrorOrder verifies that decoding errors are reported in line order, and without the validation errors
-// that they may have caused.
+// TestErrorOrder verifies that decoding errors are reported in line order and that they suppress validation
+// errors, which they may have caused.
 func TestErrorOrder(t *testing.T) {
-	_, err := Parse("etcdops.yml", []byte("b: 1\na: 2\n"+base+strings.Repeat("  - {}\n", 50)))
+	const unknownFields = "b: 1\na: 2\n"
+	invalidClusters := strings.Repeat("  - {}\n", 50)
+	_, err := Parse("etcdops.yml", []byte(unknownFields+base+invalidClusters))
 
 	lines := strings.Split(fmt.Sprint(err), "\n")
 	if len(lines) != 2 || !strings.HasPrefix(lines[0], "etcdops.yml:1: b: ") {
@@ -545,7 +547,8 @@ func TestErrorOrder(t *testing.T) {
 // goNames matches Go terms that mean nothing to an operator.
 var goNames = regexp.MustCompile(`\b(int|int64|struct|interface|reflect)\b|map\[|\[\]|(config|yaml|time|netip)\.[A-Z]|!!|unmarshal`)
 
-// checkError verifies that err is a single line that contains want, and that it has no secrets or Go terms.
+// checkError verifies that err is a single line that contains want but no secrets or Go terms. The tests use
+// hunter2 as their secret.
 func checkError(t *testing.T, err error, want string) {
 	t.Helper()
 
@@ -559,32 +562,48 @@ func checkError(t *testing.T, err error, want string) {
 }
 
 func TestWarnings(t *testing.T) {
-	tests := []struct {
+	tests := map[string]struct {
 		policy string
 		want   string // empty if there must be no warning
 	}{
-		{policy: `matchers: ['alertname="A"'], clusters: [a]`},
-		{policy: `matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`},
-		{policy: `matchers: ['alertname="EtcdFragmented"'], clusters: [a]`},
-		{policy: `matchers: ['alertname=~"A|B"', 'alertname!="A"'], clusters: [a], mode: ''`},
-		{policy: `matchers: [], clusters: [a]`},
-		{policy: `matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`, want: `there is no alert "EtcdFragmentedd"`},
-		{policy: `clusters: [a]`, want: "it has no matchers"},
-		{policy: `matchers: ['alertname="A"']`, want: "it lists no clusters"},
-		{policy: `matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`, want: "can match all matchers for alertname"},
-		{policy: `matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`, want: "can match all matchers for cluster"},
-		{policy: `matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`, want: "keep: with less than 5m"},
+		"alert from another project":     {policy: `matchers: ['alertname="A"'], clusters: [a]`},
+		"negative cluster matcher":       {policy: `matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`},
+		"etcdops alert":                  {policy: `matchers: ['alertname="EtcdFragmented"'], clusters: [a]`},
+		"several matchers for one label": {policy: `matchers: ['alertname=~"A|B"', 'alertname!="A"'], clusters: [a], mode: ''`},
+		"manual-only policy":             {policy: `matchers: [], clusters: [a]`},
+		"misspelled alert": {
+			policy: `matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`,
+			want:   `there is no alert "EtcdFragmentedd"`,
+		},
+		"no matchers": {
+			policy: `clusters: [a]`,
+			want:   "it has no matchers",
+		},
+		"no clusters": {
+			policy: `matchers: ['alertname="A"']`,
+			want:   "it lists no clusters",
+		},
+		"contradictory matchers": {
+			policy: `matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`,
+			want:   "can match all matchers for alertname",
+		},
+		"matcher for another cluster": {
+			policy: `matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`,
+			want:   "can match all matchers for cluster",
+		},
+		"short history": {
+			policy: `matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`,
+			want:   "keep: with less than 5m",
+		},
 	}
 
-	for _, test := range tests {
-		text := base + "remediation: {policies: [{name: p, action: compact, " + test.policy + "}]}\n"
-		c, err := Parse("etcdops.yml", []byte(text))
-		if err != nil {
-			t.Errorf("%s: %v", test.policy, err)
-			continue
-		}
-
-		checkWarning(t, c, test.want)
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			text := base + "remediation: {policies: [{name: p, action: compact, " + test.policy + "}]}\n"
+			c, err := Parse("etcdops.yml", []byte(text))
+			must(t, err)
+			checkWarning(t, c, test.want)
+		})
 	}
 }
 
@@ -597,7 +616,8 @@ func TestWorldReadableSecret(t *testing.T) {
 	checkWarning(t, c, ":4: clusters[0].auth.password_file: every user")
 }
 
-// checkWarning verifies that c has exactly one warning that contains want, or none if want is empty.
+// checkWarning verifies that c has exactly one warning and that it contains want. If want is empty, c must have
+// no warnings.
 func checkWarning(t *testing.T, c *Config, want string) {
 	t.Helper()
 
@@ -613,7 +633,8 @@ func checkWarning(t *testing.T, c *Config, want string) {
 	}
 }
 
-// TestEqual verifies that only a change in the settings makes a reload restart a cluster's collectors.
+// TestEqual verifies that Equal ignores formatting and spelled-out defaults, so a reload restarts a cluster's
+// collectors only if a setting has changed.
 func TestEqual(t *testing.T) {
 	text := base + "    backups: [{name: o, objstore: {type: S3, config: {bucket: b, key: 0123}}}]\n"
 	parse := func(text string) Cluster {
@@ -733,8 +754,8 @@ func TestFlags(t *testing.T) {
 	})
 }
 
-// manifestWithMissingCA writes a copy of the kubeadm manifest that refers to a missing CA file, and returns its
-// path.
+// manifestWithMissingCA copies the kubeadm manifest, points the copy at a missing CA file, and returns the
+// copy's path.
 func manifestWithMissingCA(t *testing.T, dir string) string {
 	t.Helper()
 
@@ -771,8 +792,8 @@ func TestShippedConfigurations(t *testing.T) {
 	}
 }
 
-// findConfigurations returns the .yml files and Markdown code blocks under root that define clusters, by
-// their location.
+// findConfigurations returns the .yml files and Markdown code blocks under root that define clusters, keyed
+// by location.
 func findConfigurations(t *testing.T, root string) map[string]string {
 	t.Helper()
 
@@ -811,7 +832,7 @@ func findConfigurations(t *testing.T, root string) map[string]string {
 	return texts
 }
 
-// FuzzParse verifies that Parse returns either a configuration with clusters, or an error that names the file.
+// FuzzParse verifies that Parse returns either a configuration with clusters or an error that names the file.
 func FuzzParse(f *testing.F) {
 	seeds := []string{
 		example(f, "."),

@@ -20,10 +20,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// decode stores a YAML node in v. The YAML library parses the file and decodes scalars, but struct fields
-// are matched here. The library's errors name Go types, whereas these name the path of the field, such as
-// remediation.policies[0].cooldown. Unknown fields are errors, because a misspelled field could silently
-// remove a safety limit.
+// decode stores a YAML node in v. The YAML library parses the file and decodes scalars, but this package
+// matches the struct fields itself so that errors name a field path, such as
+// remediation.policies[0].cooldown, instead of a Go type. Unknown fields are errors because a misspelled
+// field could silently remove a safety limit.
 func (l location) decode(n *yaml.Node, v reflect.Value) error {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -82,7 +82,7 @@ func (l location) decodeByKind(n *yaml.Node, v reflect.Value) error {
 		return l.decodeList(n, v)
 	}
 
-	// Reject anything but an integer for an int field, because the library would silently truncate a fraction.
+	// An int field accepts only integers because the library would silently truncate a fraction.
 	notAnInteger := v.Kind() == reflect.Int && n.ShortTag() != "!!int"
 	if err := n.Decode(v.Addr().Interface()); err != nil || notAnInteger {
 		return fmt.Errorf("invalid value %.80q: expected %s", n.Value, kindNames[v.Kind()])
@@ -121,8 +121,8 @@ func (l location) decodeList(n *yaml.Node, v reflect.Value) error {
 	return nil
 }
 
-// decodeFields stores a mapping in a struct, after applying the struct's defaults. Problems with individual
-// fields are recorded instead of returned, so that all of them can be reported at once.
+// decodeFields applies a struct's defaults and then stores a mapping in the struct. Problems with individual
+// fields are recorded instead of returned so that they can all be reported at once.
 func (l location) decodeFields(n *yaml.Node, v reflect.Value) error {
 	nodes := map[string]yaml.Node{} // the library resolves merge keys (<<)
 	if n.Kind != yaml.MappingNode || n.Decode(&nodes) != nil {
@@ -163,9 +163,9 @@ func (l location) decodeFields(n *yaml.Node, v reflect.Value) error {
 	return nil
 }
 
-// recordFieldLines records the line of each field in a mapping. It prefers the line of the key, because a
-// value can start on the next line. Fields from a merge key do not appear in mapping.Content, so they keep
-// the line of their value.
+// recordFieldLines records the line of each field in a mapping. It prefers the key's line because a value
+// can start on the next line. Fields from a merge key do not appear in mapping.Content, so their value's
+// line is used.
 func (l location) recordFieldLines(mapping *yaml.Node, values map[string]yaml.Node) {
 	for name, value := range values {
 		l.field(name).setLine(value.Line)
@@ -193,10 +193,11 @@ func (l location) checkValue(field reflect.StructField, v reflect.Value) {
 	}
 }
 
-// holdsPaths reports whether the type tag of a field mentions files or directories.
+// holdsPaths reports whether a field's type tag mentions files or directories.
 func holdsPaths(field reflect.StructField) bool {
 	docType := field.Tag.Get("type")
-	return strings.Contains(docType, "file") || strings.Contains(docType, "director") // directory or directories
+	mentionsDirectory := strings.Contains(docType, "directory") || strings.Contains(docType, "directories")
+	return mentionsDirectory || strings.Contains(docType, "file")
 }
 
 // resolvePaths resolves relative paths against dir. v is a string, a slice of strings, or a map with
@@ -230,8 +231,8 @@ func Default[T any]() T {
 	return v
 }
 
-// setDefaults resets a struct to the values of its default tags. It panics if a tag is invalid, which
-// any test that loads a configuration detects.
+// setDefaults resets a struct to the values of its default tags. It panics if a tag is invalid, so any
+// test that loads a configuration catches the mistake.
 func setDefaults(v reflect.Value) {
 	v.SetZero()
 
@@ -261,7 +262,7 @@ func decodeDefault(text string, v reflect.Value) error {
 
 func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
 
-// marshalCanonical encodes a node with aliases resolved and comments removed, so that equal settings
+// marshalCanonical encodes a node with aliases resolved and comments removed so that equal settings
 // produce equal text.
 func marshalCanonical(n *yaml.Node) ([]byte, error) {
 	var v any
@@ -271,7 +272,7 @@ func marshalCanonical(n *yaml.Node) ([]byte, error) {
 	return yaml.Marshal(v)
 }
 
-// decodeStrict decodes a type from another package with the YAML library, rejecting unknown fields.
+// decodeStrict uses the YAML library to decode a type defined in another package. It rejects unknown fields.
 func decodeStrict(n *yaml.Node, into any) error {
 	data, err := marshalCanonical(n)
 	if err != nil {
@@ -292,7 +293,7 @@ func decodeStrict(n *yaml.Node, into any) error {
 	return err
 }
 
-// ParseDuration parses a non-negative duration such as 250ms, 30s, 1h30m, 7d or 1w. Flags and configuration files
+// ParseDuration parses a non-negative duration such as 250ms, 30s, 1h30m, 7d, or 1w. Flags and configuration files
 // use the same syntax.
 func ParseDuration(text string) (time.Duration, error) {
 	d, err := str2duration.ParseDuration(text)
@@ -314,10 +315,10 @@ func ParseSize(text string) (units.Base2Bytes, error) {
 	return units.Base2Bytes(size), nil
 }
 
-// ParseMatchers parses matchers in Alertmanager's syntax. It rejects a list that matches an alert without labels,
-// because nearly every alert would then trigger the policy.
+// ParseMatchers parses matchers in Alertmanager's syntax. It rejects a list that would match an alert with no
+// labels, since nearly every alert would then trigger the policy.
 func ParseMatchers(texts []string) (labels.Matchers, error) {
-	matchers := labels.Matchers{} // not nil, because an empty list marks a policy as manual-only
+	matchers := labels.Matchers{} // non-nil: an empty list marks a policy as manual-only
 	for _, text := range texts {
 		parsed, err := labels.ParseMatchers(text)
 		if err != nil || len(parsed) == 0 {
@@ -339,5 +340,5 @@ type Raw []byte
 // Format implements fmt.Formatter.
 func (Raw) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "<hidden>") }
 
-// MarshalText implements encoding.TextMarshaler, which keeps the text out of logs.
+// MarshalText implements encoding.TextMarshaler. It returns a placeholder to keep the text out of logs.
 func (Raw) MarshalText() ([]byte, error) { return []byte("<hidden>"), nil }

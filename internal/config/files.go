@@ -19,24 +19,24 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// RefreshInterval is how often a server calls Loader.Refresh. Unlike inotify, polling also works on network file
-// systems, and with the symbolic links that the kubelet uses to update a volume.
+// RefreshInterval is how often a server calls Loader.Refresh. Unlike inotify, polling works on network file
+// systems and with the symbolic links that the kubelet uses to update a volume.
 const RefreshInterval = 5 * time.Second
 
-// readTimeout limits the wait for one cluster's credential files, so that an unresponsive file system cannot block
+// readTimeout limits the wait for one cluster's credential files so that an unresponsive file system cannot block
 // the other clusters.
 const readTimeout = 5 * time.Second
 
 // Failure describes a cluster with an invalid file or missing credentials.
 type Failure struct {
-	// Name is the name of the cluster. If its file has never been readable, it is the file name without the
-	// extension.
+	// Name is the cluster's name. If the cluster's file has never been readable, Name is the file name without
+	// its extension.
 	Name   string
 	Labels map[string]string // may be missing or incomplete
 	Err    error             // includes the file name and line number
 }
 
-// Err joins the errors of all failed clusters. It is nil if there are none.
+// Err joins the errors of all failed clusters. It returns nil if no cluster has failed.
 func (c *Config) Err() error {
 	var errs []error
 	for _, f := range c.Failed {
@@ -47,7 +47,7 @@ func (c *Config) Err() error {
 	return errors.Join(errs...)
 }
 
-// Loader reads a configuration file and its cluster files. If a cluster becomes invalid, the Loader keeps its last
+// Loader reads a configuration file and its cluster files. If a cluster becomes invalid, the cluster keeps its last
 // valid settings. A Loader is not safe for concurrent use.
 type Loader struct {
 	file string
@@ -61,7 +61,7 @@ type Loader struct {
 // NewLoader returns a Loader for a configuration file. It does not read the file yet.
 func NewLoader(file string) *Loader { return &Loader{file: file} }
 
-// Load reads all files. It returns an error if the main configuration file is invalid, and then leaves the Loader
+// Load reads all files. If the main configuration file is invalid, Load returns an error and leaves the Loader
 // unchanged. Errors in individual clusters are returned in Config.Failed.
 func (l *Loader) Load() (*Config, error) {
 	data, err := readFile(l.file)
@@ -115,8 +115,8 @@ func StateDir(file string) (string, error) {
 	}
 }
 
-// load validates a decoded configuration and, if it is valid, makes it the current one. If there were decoding
-// problems, it skips the validation, which would report misleading follow-up errors.
+// load validates a decoded configuration and applies it if it is valid. If there were decoding problems, load skips
+// validation, which would only add misleading follow-up errors.
 func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 	if err := diag.err(); err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 
 	at := location{diagnostics: diag}
 
-	// Work on a copy, so that l is unchanged if the configuration is invalid.
+	// Work on a copy so that l stays unchanged if the configuration is invalid.
 	next := &Loader{
 		file:    l.file,
 		main:    main,
@@ -132,13 +132,14 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 		files:   maps.Clone(l.files),
 		current: l.current,
 	}
-	next.readFiles(true)
+	const reparse = true // a reload also revalidates the clusters in unchanged files
+	next.readFiles(reparse)
 
 	if main.Remediation == nil {
 		main.Remediation = new(Default[Remediation]())
 	}
 
-	// Policies are validated only against the clusters in the main file, because cluster files can change at any time.
+	// Cluster files can change at any time, so policies are validated only against the clusters in the main file.
 	validated := &Config{ClusterFiles: main.ClusterFiles}
 	for _, d := range next.inline {
 		validated.Clusters = append(validated.Clusters, d.cluster)
@@ -153,9 +154,9 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 	return l.resolve(), nil
 }
 
-// checkClusters validates the clusters in the main file. A problem in a referenced file, such as a missing
-// certificate, fails only the affected cluster, unless it is the only cluster. Any other problem fails the whole
-// configuration.
+// checkClusters validates the clusters in the main file. If there are several clusters, or cluster_files is set, a
+// problem in a referenced file, such as a missing certificate, fails only the affected cluster. Any other problem
+// fails the whole configuration.
 func (c *Config) checkClusters(at location) []*definition {
 	if len(c.Clusters) == 0 && len(c.ClusterFiles) == 0 {
 		at.field("clusters").errorf("at least one cluster is required, either here or in cluster_files")
@@ -172,8 +173,8 @@ func (c *Config) checkClusters(at location) []*definition {
 	for i, cluster := range c.Clusters {
 		d := &definition{at: at.field("clusters").item(i), decoded: &cluster}
 		problems := d.check()
-		inMainFile := slices.ContainsFunc(problems, func(p problem) bool { return !p.external })
-		if isOnlyCluster || inMainFile {
+		hasProblemInMainFile := slices.ContainsFunc(problems, func(p problem) bool { return !p.external })
+		if isOnlyCluster || hasProblemInMainFile {
 			at.problems = append(at.problems, problems...)
 		}
 
@@ -184,7 +185,7 @@ func (c *Config) checkClusters(at location) []*definition {
 }
 
 // Refresh rereads the cluster files and checks whether missing credentials have appeared. It returns nil and false
-// if nothing has changed. It must only be called after Load has succeeded.
+// if nothing has changed. Call it only after Load has succeeded.
 func (l *Loader) Refresh() (c *Config, changed bool) {
 	changed = l.readFiles(false)
 
@@ -216,7 +217,7 @@ func (l *Loader) definitions() []*definition {
 	return definitions
 }
 
-// resolve selects the settings to use for each cluster, and saves them as the last valid ones.
+// resolve selects the settings to use for each cluster and remembers them as the cluster's last valid settings.
 func (l *Loader) resolve() *Config {
 	var names []string
 	byName := map[string][]*definition{}
@@ -265,9 +266,9 @@ func (l *Loader) resolve() *Config {
 	return &c
 }
 
-// chooseDefinition selects one of the definitions that share a name, and returns the errors of all of them.
-// A definition in preferredFile wins, so that another file cannot take over a cluster. If several definitions
-// are equally eligible, isAmbiguous is true and none of them may be used.
+// chooseDefinition selects one of the definitions that share a name and joins the errors of all the definitions.
+// A definition in preferredFile wins so that another file cannot take over a cluster. If several definitions
+// are equally eligible, isAmbiguous is true and the caller must not use any of them.
 func chooseDefinition(
 	definitions []*definition, preferredFile string,
 ) (chosen *definition, isAmbiguous bool, err error) {
@@ -305,14 +306,14 @@ func chooseDefinition(
 // definition is a cluster as it is defined in one file.
 type definition struct {
 	at      location
-	decoded *Cluster // before validation; nil if it could not be decoded
+	decoded *Cluster // before validation; nil if the cluster could not be decoded
 
 	cluster  Cluster // after validation; if err is set, only the name and labels are usable
 	err      error
 	warnings []string
 
 	nameIsGuessed bool             // whether the name was derived from the name of an invalid file
-	pendingCheck  chan checkResult // delivers the result of a validation that is still running, or nil
+	pendingCheck  chan checkResult // delivers the result of the running validation; nil if none is running
 }
 
 // checkResult is the result of validating a cluster.
@@ -321,8 +322,8 @@ type checkResult struct {
 	diagnostics *diagnostics
 }
 
-// check validates the cluster, reads its credentials and stores the result in d. If the file system is
-// unresponsive, the cluster fails after readTimeout. Later calls then return nil until that attempt has finished.
+// check validates the cluster, reads its credentials, and stores the result in d. If the file system is
+// unresponsive, the cluster fails after readTimeout, and later calls return nil until the stuck attempt finishes.
 func (d *definition) check() []problem {
 	if d.pendingCheck == nil {
 		d.pendingCheck = d.startCheck()
@@ -363,7 +364,7 @@ func (d *definition) startCheck() chan checkResult {
 	return done
 }
 
-// newLocation returns the location of the cluster, with an empty list of problems and warnings.
+// newLocation returns the cluster's location with no problems or warnings recorded.
 func (d *definition) newLocation() location {
 	return location{
 		diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags},
@@ -374,12 +375,12 @@ func (d *definition) newLocation() location {
 // clusterFile is a file that matches cluster_files.
 type clusterFile struct {
 	data     []byte
-	readErr  string // the formatted read error, which is only used to detect changes
+	readErr  string // the formatted read error, used only to detect changes
 	clusters []*definition
 }
 
-// readFiles reads the cluster files and reports whether any of them has changed. Unchanged files are only parsed
-// again if reparse is true.
+// readFiles reads the cluster files and reports whether any of them has changed. Unchanged files are parsed again
+// only if reparse is true.
 func (l *Loader) readFiles(reparse bool) (changed bool) {
 	files := map[string]*clusterFile{}
 	for _, path := range l.paths() {
@@ -413,20 +414,20 @@ func (l *Loader) readFiles(reparse bool) (changed bool) {
 	return changed || countChanged
 }
 
-// paths returns the files that match cluster_files, except for hidden ones such as editors' swap files.
+// paths returns the files that match cluster_files, except the main file and hidden files such as editor swap files.
 func (l *Loader) paths() []string {
 	var paths []string
 	for _, pattern := range l.main.ClusterFiles {
-		found, _ := filepath.Glob(pattern) // the pattern is valid
+		found, _ := filepath.Glob(pattern) // checkClusters reports invalid patterns
 		paths = append(paths, found...)
 
-		// Glob silently skips an unreadable directory. Add it with a trailing slash, so that readClusterFile
-		// reports an error.
+		// Glob silently skips an unreadable directory. Add the directory with a trailing slash, which makes
+		// readClusterFile report an error.
 		if _, err := os.ReadDir(filepath.Dir(pattern)); errors.Is(err, fs.ErrPermission) {
 			paths = append(paths, filepath.Dir(pattern)+"/")
 		}
 
-		// Keep the known files, so that the clusters in an unreadable directory do not appear to have been removed.
+		// Keep the known files so that the clusters in an unreadable directory do not appear to have been removed.
 		for known := range l.files {
 			matches, _ := filepath.Match(filepath.Clean(pattern), known)
 			if matches && !strings.HasSuffix(known, "/") {
@@ -443,8 +444,8 @@ func (l *Loader) paths() []string {
 	})
 }
 
-// readClusterFile reads one of the results of Loader.paths, in which a trailing slash marks an unreadable
-// directory. It returns fs.ErrNotExist for anything that should be ignored: a removed file, a subdirectory or a pipe.
+// readClusterFile reads a path from Loader.paths, where a trailing slash marks an unreadable directory. It returns
+// fs.ErrNotExist for anything that should be ignored: a removed file, a subdirectory, or a pipe.
 func readClusterFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	_, lstatErr := os.Lstat(path)
@@ -524,8 +525,8 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 // invalidInName matches the characters that validName does not allow.
 var invalidInName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
-// failedDefinitions marks the clusters from the previous version of an invalid file as failed. If there
-// were none, it returns a placeholder cluster named after the file, so that the error appears in Config.Failed.
+// failedDefinitions returns the clusters from the previous version of an invalid file, marked as failed. If there
+// were none, it returns a placeholder cluster named after the file so that the error appears in Config.Failed.
 func failedDefinitions(path string, old *clusterFile, err error) []*definition {
 	at := location{diagnostics: &diagnostics{file: path}}
 	if old == nil || len(old.clusters) == 0 {

@@ -24,7 +24,7 @@ func writeFiles(t testing.TB, dir string, files map[string]string) {
 	}
 }
 
-// summary lists the clusters as NAME:PORT, followed by the failed clusters as failed:NAME.
+// summary lists the clusters in use as NAME:PORT, followed by the failed clusters as failed:NAME.
 func summary(c *Config) string {
 	var words []string
 	for _, cluster := range c.Clusters {
@@ -43,6 +43,8 @@ func clusterText(name string, port int, extraFields string) string {
 	return fmt.Sprintf("{name: %s, endpoints: ['https://10.0.0.1:%d'], %s}", name, port, extraFields)
 }
 
+// TestClustersComeAndGo edits the cluster files step by step and checks the result of each Refresh. Each step
+// builds on the previous steps.
 func TestClustersComeAndGo(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"etcdops.yml": "cluster_files: ['*.yml', 'c/*']"})
@@ -57,7 +59,7 @@ func TestClustersComeAndGo(t *testing.T) {
 		name    string
 		write   map[string]string
 		remove  string
-		want    string // summary of the result; empty if nothing may change
+		want    string // summary of the result; empty if Refresh must report no change
 		wantErr string
 	}{
 		{name: "one cluster", write: map[string]string{"c/m.yml": clusterText("m", 1, "")}, want: "m:1"},
@@ -154,8 +156,8 @@ func TestClustersComeAndGo(t *testing.T) {
 		}
 
 		c, changed := loader.Refresh()
-		if changed != (step.want != "") {
-			t.Fatalf("%s: Refresh reported changed = %t, want %t", step.name, changed, !changed)
+		if wantChanged := step.want != ""; changed != wantChanged {
+			t.Fatalf("%s: Refresh reported changed = %t, want %t", step.name, changed, wantChanged)
 		}
 		if !changed {
 			continue
@@ -167,6 +169,8 @@ func TestClustersComeAndGo(t *testing.T) {
 	}
 }
 
+// TestUnreadableFiles verifies that a stalled password file or a dangling symlink fails only the affected
+// cluster, and that the cluster recovers once its password can be read.
 func TestUnreadableFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -175,7 +179,7 @@ func TestUnreadableFiles(t *testing.T) {
 		"c/a":         clusterText("a", 1, "auth: {username: u, password_file: ../pipe}"),
 		"c/b":         clusterText("b", 1, ""),
 	})
-	pipe := filepath.Join(dir, "pipe") // reading it blocks, like on an unresponsive file system
+	pipe := filepath.Join(dir, "pipe") // reading the pipe blocks, as on an unresponsive file system
 	must(t, errors.Join(syscall.Mkfifo(pipe, 0o600), os.Symlink("nowhere", filepath.Join(dir, "c/link"))))
 
 	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
@@ -221,6 +225,8 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 	}
 }
 
+// TestPoliciesOfClusterFiles verifies that a cluster without the backup store that its policy requires fails
+// for the remediator but not for the exporter.
 func TestPoliciesOfClusterFiles(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{

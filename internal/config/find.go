@@ -15,11 +15,11 @@ import (
 )
 
 // Find configures a cluster without a configuration file. Each setting comes from the --etcd.*
-// flags, or else from etcdctl's environment variables. If neither names endpoints, Find looks for
-// the files of kubeadm, k3s and RKE2 on this host, and finally uses etcd's default address.
+// flags or, failing that, from etcdctl's environment variables. If neither specifies endpoints, Find
+// looks for kubeadm, k3s, or RKE2 files on this host, and then falls back to etcd's default address.
 //
-// source describes where the endpoints come from, such as "ETCDCTL_ENDPOINTS". Errors name the flag,
-// variable or file, and never contain a password.
+// The source result describes where the endpoints came from, such as "ETCDCTL_ENDPOINTS". Errors name
+// the flag, variable, or file at fault and never contain a password.
 func Find(flags Cluster, getenv func(string) string) (c *Config, source string, err error) {
 	return findUnder("/", flags, getenv)
 }
@@ -31,7 +31,7 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", err
 	}
 
-	if flags.KubeadmManifest == "" { // otherwise the TLS files come from the manifest
+	if flags.KubeadmManifest == "" { // with a manifest, the default TLS files come from the manifest
 		if err := f.readTLS(); err != nil {
 			return nil, "", err
 		}
@@ -58,7 +58,7 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 type finder struct {
 	cluster Cluster
 	getenv  func(string) string
-	origins map[string]string // the flag, variable or file that set each field, by path
+	origins map[string]string // the flag, variable, or file that set each field, by path
 }
 
 // clusterFieldPrefix is the prefix of all field paths in finder.origins.
@@ -95,7 +95,7 @@ func (f *finder) readUser() error {
 	return nil
 }
 
-// tlsFile is a TLS setting that holds a file name, together with the variable that can set it.
+// tlsFile is a TLS setting that holds a file name, along with the environment variable that can set it.
 type tlsFile struct {
 	field    string
 	variable string
@@ -133,7 +133,7 @@ func (f *finder) readTLS() error {
 	return nil
 }
 
-// findEndpoints sets the endpoints and returns where they came from, even if it also returns an error.
+// findEndpoints sets the endpoints and returns where they came from. The source is set even on error.
 func (f *finder) findEndpoints(root string) (source string, err error) {
 	c := &f.cluster
 	hasEndpointsFlag := len(c.Endpoints) > 0
@@ -171,7 +171,7 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 	return "etcd's default address", nil
 }
 
-// AppendEndpoints appends the comma-separated endpoints in text. Like etcdctl, it tolerates quotes, empty entries
+// AppendEndpoints appends the comma-separated endpoints in text. Like etcdctl, it tolerates quotes, empty entries,
 // and duplicates.
 func AppendEndpoints(endpoints []string, text string) []string {
 	for endpoint := range strings.SplitSeq(text, ",") {
@@ -183,8 +183,8 @@ func AppendEndpoints(endpoints []string, text string) []string {
 	return endpoints
 }
 
-// readHost reads the settings from the files of a Kubernetes distribution. source is empty if no distribution is
-// found.
+// readHost reads the settings from the files that kubeadm, k3s, or RKE2 has written on this host. It returns an
+// empty source if there are no such files.
 func (f *finder) readHost(root string) (source string, err error) {
 	c := &f.cluster
 	applyKubeadm := func(file string) error {

@@ -17,7 +17,8 @@ const (
 	rke2File    = "var/lib/rancher/rke2/server/db/etcd/config"
 )
 
-// chdirToFakeHost changes to a temporary directory with certificates and the given files of Kubernetes distributions.
+// chdirToFakeHost changes to a temporary directory that contains certificates and the given kubeadm, k3s, or
+// RKE2 files.
 func chdirToFakeHost(t *testing.T, files ...string) {
 	t.Helper()
 	t.Chdir(fixtureDir(t))
@@ -38,7 +39,7 @@ listen-metrics-urls: http://127.0.0.1:2381,http://node:2381`
 	}
 }
 
-// etcdctlEnv returns a getenv function for assignments such as "USER=a KEY=b", adding the ETCDCTL_ prefix.
+// etcdctlEnv returns a getenv function for assignments such as "USER=a KEY=b". Each name gets the ETCDCTL_ prefix.
 func etcdctlEnv(text string) func(string) string {
 	variables := map[string]string{}
 	for word := range strings.FieldsSeq(text) {
@@ -79,10 +80,10 @@ func TestFind(t *testing.T) {
 		want   Cluster
 		source string
 	}{
-		"no flags, variables or files": {want: Cluster{Endpoints: local}, source: "etcd's default address"},
-		"kubeadm":                      {files: []string{kubeadmFile, k3sFile}, want: kubeadm, source: "kubeadm's " + kubeadmFile},
-		"k3s":                          {files: []string{k3sFile}, want: k3s, source: "k3s's " + k3sFile},
-		"RKE2":                         {files: []string{rke2File}, want: k3s, source: "RKE2's " + rke2File},
+		"nothing is configured": {want: Cluster{Endpoints: local}, source: "etcd's default address"},
+		"kubeadm":               {files: []string{kubeadmFile, k3sFile}, want: kubeadm, source: "kubeadm's " + kubeadmFile},
+		"k3s":                   {files: []string{k3sFile}, want: k3s, source: "k3s's " + k3sFile},
+		"RKE2":                  {files: []string{rke2File}, want: k3s, source: "RKE2's " + rke2File},
 		"variables take precedence over files": {
 			env:   "ENDPOINTS=a:1,https://b:1 CACERT=ca.crt CERT=client.crt KEY=client.key USER=root:hunter2:x",
 			files: []string{kubeadmFile},
@@ -127,6 +128,7 @@ func TestFind(t *testing.T) {
 
 			test.want.Name = "default"
 			got := fmt.Sprintf("%+v", c.Clusters[0])
+			// Formatting hides the password, so compare Auth separately.
 			same := got == fmt.Sprintf("%+v", test.want) && reflect.DeepEqual(c.Clusters[0].Auth, test.want.Auth)
 			if !same || source != test.source {
 				t.Errorf("got %s from %s\nwant %+v from %s", got, source, test.want, test.source)
@@ -141,27 +143,36 @@ func TestFind(t *testing.T) {
 func TestFindErrors(t *testing.T) {
 	chdirToFakeHost(t)
 
-	tests := []struct {
+	tests := map[string]struct {
 		flags Cluster
 		env   string
 		want  string
 	}{
-		{env: "ENDPOINTS=root:hunter2@a:1", want: "ETCDCTL_ENDPOINTS: a URL must not"},
-		{env: "CACERT=hunter2", want: "ETCDCTL_CACERT: cannot read"},
-		{env: "KEY=client.key", want: "ETCDCTL_KEY: a key requires"},
-		{env: "USER=root", want: "ETCDCTL_USER: a username requires a password"},
-		{env: "INSECURE_SKIP_TLS_VERIFY=maybe", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: invalid"},
-		{env: "INSECURE_SKIP_TLS_VERIFY=1 USER=root:hunter2", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords"},
-		{
+		"password in a URL":         {env: "ENDPOINTS=root:hunter2@a:1", want: "ETCDCTL_ENDPOINTS: a URL must not"},
+		"missing CA file":           {env: "CACERT=hunter2", want: "ETCDCTL_CACERT: cannot read"},
+		"key without a certificate": {env: "KEY=client.key", want: "ETCDCTL_KEY: a key requires"},
+		"user without a password":   {env: "USER=root", want: "ETCDCTL_USER: a username requires a password"},
+		"invalid boolean":           {env: "INSECURE_SKIP_TLS_VERIFY=maybe", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: invalid"},
+		"password over unverified TLS": {
+			env:  "INSECURE_SKIP_TLS_VERIFY=1 USER=root:hunter2",
+			want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords",
+		},
+		"password of another user": {
 			flags: Cluster{Auth: Auth{Username: "other"}},
 			env:   "USER=root:hunter2",
 			want:  "--etcd.username: ETCDCTL_USER names another",
 		},
-		{flags: Cluster{TLS: TLS{CAFile: "none"}}, env: "CACERT=ca.crt", want: "--etcd.ca-file: cannot read"},
+		"invalid flag overrides a valid variable": {
+			flags: Cluster{TLS: TLS{CAFile: "none"}},
+			env:   "CACERT=ca.crt",
+			want:  "--etcd.ca-file: cannot read",
+		},
 	}
 
-	for _, test := range tests {
-		_, _, err := findUnder(".", test.flags, etcdctlEnv(test.env))
-		checkError(t, err, test.want)
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			_, _, err := findUnder(".", test.flags, etcdctlEnv(test.env))
+			checkError(t, err, test.want)
+		})
 	}
 }

@@ -2,7 +2,7 @@
 
 package config
 
-// flagByField maps field paths to the flags that set them, so that errors can name the flag.
+// flagByField maps field paths to the flags that set them so that errors can name the flag.
 var flagByField = map[string]string{
 	"clusters[0].endpoints":          "--etcd.endpoints",
 	"clusters[0].kubeadm_manifest":   "--etcd.kubeadm-manifest",
@@ -18,8 +18,8 @@ var flagByField = map[string]string{
 // FromFlags validates the cluster that is configured with the --etcd.* and --backup.* flags.
 func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagByField) }
 
-// FromCluster validates a single cluster that does not come from a file. origins maps field paths,
-// such as clusters[0].endpoints, to the flag or variable that errors should name instead.
+// FromCluster validates a single cluster that does not come from a file. The origins map gives the flag or
+// environment variable that errors should name in place of a field path such as clusters[0].endpoints.
 func FromCluster(c Cluster, origins map[string]string) (*Config, error) {
 	c.Name = "default"
 	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &diagnostics{flags: origins})

@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// etcdFile holds the relevant fields of etcd's own configuration file. URLs are separated by commas. See
-// https://github.com/k3s-io/k3s/issues/3983 for an example.
+// etcdFile holds the relevant fields of etcd's own configuration file. The URL fields are comma-separated
+// lists. See https://github.com/k3s-io/k3s/issues/3983 for an example.
 type etcdFile struct {
 	ClientURLs  string `yaml:"advertise-client-urls"`
 	MetricsURLs string `yaml:"listen-metrics-urls"`
@@ -22,8 +22,8 @@ type etcdFile struct {
 	} `yaml:"client-transport-security"`
 }
 
-// applyK3s reads the etcd configuration file that k3s and RKE2 generate. It sets the endpoint and fills in the TLS
-// files that are not set.
+// applyK3s reads the etcd configuration file that k3s and RKE2 generate. It sets the endpoint, data directory,
+// and metrics URL, and fills in any TLS files that are not set.
 func (c *Cluster) applyK3s(name string) error {
 	data, err := readFile(name)
 	if err != nil {
@@ -42,7 +42,7 @@ func (c *Cluster) applyK3s(name string) error {
 		c.DataDirs = map[string]string{endpoint: file.DataDir}
 	}
 
-	// Use the metrics listener, because the client port serves only gRPC. See
+	// Use the metrics listener because the client port serves only gRPC. See
 	// https://github.com/rancher/rke2/issues/7170.
 	if metrics, _, _ := strings.Cut(file.MetricsURLs, ","); metrics != "" {
 		c.MetricsURLs = map[string]string{endpoint: metrics}

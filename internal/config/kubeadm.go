@@ -45,8 +45,8 @@ func readPod(name string) (*pod, error) {
 	return &p, nil
 }
 
-// flag returns the value of a flag in the first container, or "" if it is not set. If the flag is repeated, the last
-// value wins.
+// flag returns the value of a flag in the first container, or "" if the flag is not set. If the flag is repeated,
+// the last value wins.
 func (p *pod) flag(name string) string {
 	words := slices.Concat(p.Spec.Containers[0].Command, p.Spec.Containers[0].Args)
 	for i, word := range slices.Backward(words) {
@@ -68,12 +68,12 @@ func (p *pod) flag(name string) string {
 func (p *pod) hostPath(flag string) string {
 	inContainer := p.flag(flag)
 	onHost := inContainer
-	longest := 0 // the most specific mount wins
+	longest := 0 // length of the best mount path so far; the most specific mount wins
 
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
 		directory := filepath.Clean(mount.MountPath)
-		rest, isBelow := strings.CutPrefix(inContainer+"/", directory+"/")
-		if !isBelow || len(directory) < longest {
+		rest, isUnderMount := strings.CutPrefix(inContainer+"/", directory+"/")
+		if !isUnderMount || len(directory) < longest {
 			continue
 		}
 
@@ -87,8 +87,8 @@ func (p *pod) hostPath(flag string) string {
 	return onHost
 }
 
-// kubeadmCertificates lists the certificate files of etcd and of the API server on the same host. They are all
-// optional, because the host may not run an API server and a container can only see mounted files.
+// kubeadmCertificates lists the certificate files of etcd and of the API server on the same host. Every file is
+// optional because the host may not run an API server, and a container can see only mounted files.
 func kubeadmCertificates(etcd *pod, manifestDir, endpoint string) []CertificateFile {
 	var paths []string
 	for _, flag := range []string{"trusted-ca-file", "cert-file", "client-cert-file"} {
@@ -140,7 +140,7 @@ func (c *Cluster) applyKubeadm() error {
 		return err
 	}
 
-	c.KubeadmEndpoint = c.endpointOf(p) // the TLS settings above determine the scheme of HOST:PORT
+	c.KubeadmEndpoint = c.endpointOf(p) // must follow applyKubeadmTLS, as TLS determines the scheme of HOST:PORT
 	if c.KubeadmEndpoint == "" {
 		return nil
 	}
@@ -169,7 +169,7 @@ func (c *Cluster) applyKubeadmTLS(caFile string) error {
 		files = append(files, c.TLS.CertFile, c.TLS.KeyFile)
 	}
 
-	// Usually only root can read these files. Check them here, so that the error names the file.
+	// Usually only root can read these files. Check them here so that the error names the file.
 	for _, file := range files {
 		if _, err := readFile(file); err != nil {
 			return fmt.Errorf("the manifest refers to %s: %w", file, err)
@@ -179,7 +179,7 @@ func (c *Cluster) applyKubeadmTLS(caFile string) error {
 }
 
 // endpointOf returns the endpoint of the member in a manifest. It prefers a configured endpoint that the member
-// advertises or listens on. Otherwise it returns the member's first URL if discovery is enabled, and "" if not.
+// advertises or listens on. If there is none, it returns the member's first URL if discovery is enabled, or else "".
 func (c *Cluster) endpointOf(etcd *pod) string {
 	var memberURLs []string
 	urls := etcd.flag("advertise-client-urls") + "," + etcd.flag("listen-client-urls")

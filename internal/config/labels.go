@@ -9,18 +9,18 @@ import (
 	"unicode/utf8"
 )
 
-// usedLabels lists the label names that the exporter's metrics, etcd's metrics and the alerts use. If a target had
-// one of them, Prometheus would rename the metric's label to exported_NAME, which would break the rules.
+// usedLabels lists the label names used by the exporter's metrics, etcd's metrics, and the alerts. If a target had
+// a label with such a name, Prometheus would rename the metric's label to exported_NAME and break the rules.
 const usedLabels = `cluster instance job via
 	alarm check client_urls cluster_id code collector disk group issue learner member member_id method name of peer_urls
 	phase prefix reason resource role severity shard shards storage_version store subject url version writer
 	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
 	action alertname etcd_job guard host peer policy source`
 
-// validLabel matches Prometheus label names, except those that begin with an underscore like internal labels do.
+// validLabel matches Prometheus label names that do not begin with an underscore, as internal labels do.
 var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
 
-// checkLabels reports invalid target labels and returns the valid ones.
+// checkLabels reports an error for each invalid target label and returns the valid labels.
 func checkLabels(at location, labels map[string]string) map[string]string {
 	var valid map[string]string
 	for name, value := range labels {

@@ -9,13 +9,13 @@ import (
 	"github.com/alecthomas/units"
 )
 
-// Manual runs use shorter default waits, because an operator is watching.
+// Manual runs use shorter default waits because an operator is watching.
 const (
 	manualStableFor = 10 * time.Second
 	manualSettle    = 5 * time.Second
 )
 
-// Overrides holds the flags of a manual run. Unless noted otherwise, each field that is not nil replaces the
+// Overrides holds the flags of a manual run. Unless noted otherwise, each non-nil field replaces the
 // corresponding policy field.
 type Overrides struct {
 	MaxRunsPerDay     *int
@@ -100,7 +100,7 @@ func (o Overrides) pruneEvents(configured *PruneEvents) *PruneEvents {
 	return &prune
 }
 
-// override sets *field to *value, unless value is nil.
+// override sets *field to *value unless value is nil.
 func override[T any](field, value *T) {
 	if value != nil {
 		*field = *value

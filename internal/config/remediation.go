@@ -21,29 +21,29 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// alertNames lists the alerts that etcdops ships, one per line. make generate writes the file.
+// alertNames lists the alerts that etcdops ships, one per line. The file is written by "make generate".
 //
 //go:embed alert_names.txt
 var alertNames string
 
 // Remediation configures what etcd_remediator is allowed to do.
 type Remediation struct {
-	// Directory in which the remediator stores accepted alerts, runs, pauses and rescue snapshots. It must be
+	// Directory in which the remediator stores accepted alerts, runs, pauses, and rescue snapshots. It must be
 	// writable only by the user that runs the remediator.
 	StateDir string `yaml:"state_dir" type:"directory" default:"/var/lib/etcd_remediator"`
-	// Alert label that holds the cluster name. Alerts may omit it if there is only one cluster and `cluster_files`
-	// is not set.
+	// Alert label that holds the cluster name. Alerts may omit the label if there is only one cluster and
+	// `cluster_files` is not set.
 	AlertClusterLabel string `yaml:"alert_cluster_label" default:"cluster"`
-	// File that contains the bearer token for Alertmanager, which must be at least 16 bytes long. It is reloaded
-	// when it changes.
+	// File that contains the bearer token that Alertmanager sends. The token must be at least 16 bytes long. The file
+	// is reloaded when it changes.
 	BearerTokenFile string `yaml:"bearer_token_file" type:"file"`
-	// File that contains the bearer token for administrators. This token can also start and approve runs, and pause
-	// and resume remediation.
+	// File that contains the bearer token for administrators. Unlike Alertmanager's token, this token can start runs,
+	// approve runs, and pause or resume remediation.
 	AdminTokenFile string `yaml:"admin_token_file" type:"file"`
-	// Leader election settings. If several remediators manage the same cluster, only the elected one acts on it.
+	// Leader election settings. If several remediators manage the same cluster, only the elected remediator acts.
 	Election Election `yaml:"election"`
 	// Maximum number of clusters that can be under maintenance at the same time. NOSPACE recoveries and rescue
-	// snapshots do not count.
+	// snapshots do not count toward this limit.
 	MaxConcurrentClusters int `yaml:"max_concurrent_clusters" default:"1"`
 	// Maintenance windows in which alerts can start a run, as Alertmanager [time
 	// intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0). If the list is empty,
@@ -59,7 +59,7 @@ type Remediation struct {
 type Election struct {
 	// Whether to elect a leader. If you disable this, run only one remediator per cluster.
 	Enabled bool `yaml:"enabled" default:"true"`
-	// Prefix of the etcd keys that are used for the election. It must end with a slash.
+	// Prefix of the etcd keys used for the election. Must end with a slash.
 	Prefix string `yaml:"prefix" default:"/etcdops/remediator/"`
 }
 
@@ -135,64 +135,63 @@ const (
 // Modes lists all valid modes, from the most restrictive to the most permissive.
 var Modes = []string{ModePlan, ModeApprove, ModeEnforce}
 
-// Policy maps alerts to an action, and sets the limits of that action.
+// Policy maps alerts to an action and sets limits on that action.
 type Policy struct {
-	// Name of the policy, which must be unique.
+	// Unique name of the policy.
 	Name string `yaml:"name"`
-	// One of `plan` (only do a dry run), `approve` (wait for approval) or `enforce` (run the action). The `--mode`
-	// flag is both the default and the upper limit.
+	// One of `plan` (perform a dry run), `approve` (wait for approval), or `enforce` (run the action). The `--mode`
+	// flag sets both the default and the most permissive mode that a policy can use.
 	Mode string `yaml:"mode"`
-	// Alertmanager matchers. An alert must match all of them to trigger the policy. Set this to `[]` for a policy
-	// that is only run manually.
+	// Alertmanager matchers, all of which an alert must match to trigger the policy. Set this to `[]` for a policy
+	// that you only run manually.
 	Matchers labels.Matchers `yaml:"matchers"`
 	// Clusters to which the policy applies, as names or as patterns such as `tenant-*`, where `*` matches any text.
 	// A pattern also covers clusters that are added to `cluster_files` later.
 	Clusters []string `yaml:"clusters"`
-	// Action to run: `defrag`, `compact`, `prune_events`, `disarm`, `snapshot` or `recover_space`.
+	// Action to run: `defrag`, `compact`, `prune_events`, `disarm`, `snapshot`, or `recover_space`.
 	Action string `yaml:"action"`
-	// Minimum time between two runs on the same cluster. 0 disables the cooldown. It does not apply to NOSPACE
-	// recoveries or rescue snapshots.
+	// Minimum time between two runs on the same cluster. 0 disables the cooldown. NOSPACE recoveries and rescue
+	// snapshots are exempt.
 	Cooldown time.Duration `yaml:"cooldown" default:"6h" zero:"no cooldown"`
-	// Maximum number of runs per cluster within 24 hours. It does not apply to NOSPACE recoveries or rescue
-	// snapshots.
+	// Maximum number of runs per cluster within 24 hours. NOSPACE recoveries and rescue snapshots are exempt.
 	MaxRunsPerDay int `yaml:"max_runs_per_day" default:"4"`
-	// Maximum duration of a run, excluding time spent waiting. When it is exceeded, the run stops after the current
-	// step.
+	// Maximum duration of a run, excluding time spent waiting. A run that exceeds this duration stops after the
+	// current step.
 	MaxDuration time.Duration `yaml:"max_duration" default:"1h"`
-	// How long the leader, term, members and versions must have been unchanged before a run. If this is not set,
-	// manual runs use 10s and NOSPACE recoveries do not wait.
+	// How long the leader, term, membership, and versions must remain unchanged before a run can start. If this is
+	// not set, manual runs use 10s and NOSPACE recoveries do not wait.
 	StableFor time.Duration `yaml:"stable_for" default:"10m"`
-	// Whether to allow maintenance on clusters with fewer than three voters. NOSPACE recoveries do not require this.
+	// Whether to allow maintenance on clusters with fewer than three voters. NOSPACE recoveries are allowed on such
+	// clusters regardless of this setting.
 	AllowSmallCluster bool `yaml:"allow_small_cluster"`
-	// Numbers of known etcd issues that should not block a run, such as 14685.
+	// Known etcd issues that should not block a run, given by issue number, such as 14685.
 	AcceptKnownIssues []string `yaml:"accept_known_issues"`
-	// Whether to defragment even if the free disk space is unknown. To check the space instead, set `data_dirs` or
-	// `require_queries`.
+	// Whether to defragment even if the free disk space is unknown. To have the free space checked instead, set
+	// `data_dirs` or `require_queries`.
 	AcceptUnknownDisk bool `yaml:"accept_unknown_disk"`
-	// PromQL expressions to evaluate before a run. The run is refused unless each of them returns a result.
+	// PromQL expressions to evaluate before a run. The run is refused unless every expression returns a result.
 	RequireQueries []string `yaml:"require_queries"`
-	// Maximum age that the newest verified snapshot may have for a run to start, or `off` to skip this check. This
-	// field is required if the policy deletes events.
+	// Maximum age of the newest verified snapshot. A run is refused if there is no such snapshot or if it is older.
+	// Set this to `off` to skip the check. Required if the policy deletes events.
 	RequireSnapshot time.Duration `yaml:"require_snapshot"`
-	// Fraction of the quota at which `recover_space` starts freeing space before etcd raises the NOSPACE alarm. Such
-	// a run follows the rules for regular maintenance.
+	// Fraction of the quota at which `recover_space` starts freeing space, even though etcd has not yet raised the
+	// NOSPACE alarm. Such a run follows the rules for regular maintenance.
 	MinQuotaUsed float64 `yaml:"min_quota_used" default:"0.9"`
 	// Defragmentation settings for the `defrag` and `recover_space` actions.
 	Defrag Defrag `yaml:"defrag"`
 	// Compaction settings for the `compact` and `recover_space` actions.
 	Compact Compact `yaml:"compact"`
-	// Which Kubernetes events to delete. This is required for the `prune_events` action and optional for
-	// `recover_space`.
+	// Which Kubernetes events to delete. Required for the `prune_events` action and optional for `recover_space`.
 	PruneEvents *PruneEvents `yaml:"prune_events"`
 	// Where the `snapshot` action writes its snapshots. If this is not set, the policy must match the EtcdQuorumLost
-	// alert, and only writes rescue snapshots to `rescue/` in `state_dir`.
+	// alert and takes only rescue snapshots, which are written to `rescue/` in `state_dir`.
 	Snapshot *Snapshot `yaml:"snapshot"`
 
 	Explicit Explicit `yaml:"-"`
 }
 
-// Explicit records which policy fields the user has set, in the file or with a flag. The defaults of these fields
-// depend on the situation, but an explicit value is always honored.
+// Explicit records which policy fields the user has set, in the file or with a flag. Manual runs and NOSPACE
+// recoveries have their own defaults for these fields, but always honor an explicit value.
 type Explicit struct {
 	StableFor     bool
 	Settle        bool
@@ -200,46 +199,48 @@ type Explicit struct {
 	OlderThan     bool
 	KeysPerSecond bool
 	MinQuotaUsed  bool
-	EventsPrefix  bool // only set by the flag
+	EventsPrefix  bool // set only by the flag, never by the file
 }
 
 // Defrag configures when and how members are defragmented.
 type Defrag struct {
-	// Minimum amount of space that defragmenting a member must reclaim.
+	// Minimum amount of reclaimable space that a member must have to be defragmented.
 	MinReclaimable units.Base2Bytes `yaml:"min_reclaimable" default:"100MiB" zero:"any"`
 	// Minimum fraction of a member's database file that must be unused for the member to be defragmented.
 	MinFragmentation float64 `yaml:"min_fragmentation" default:"0.45" zero:"any"`
-	// Time to wait between members. If this is not set, manual runs use 5s. NOSPACE recoveries do not wait.
+	// Time to wait after defragmenting one member before moving on to the next. If this is not set, manual runs use
+	// 5s. NOSPACE recoveries do not wait.
 	Settle time.Duration `yaml:"settle" default:"30s" zero:"no pause"`
 	// Whether to transfer leadership before defragmenting the leader.
 	MoveLeader bool `yaml:"move_leader" default:"true"`
-	// Maximum estimated time for which a member may be unresponsive while it is being defragmented. A NOSPACE
-	// recovery only warns, unless the estimate also exceeds 75s and the member is needed for quorum.
+	// Maximum time that a member may be unresponsive during defragmentation. If the estimated pause is longer, the
+	// step is refused. A NOSPACE recovery only warns, unless the estimate also exceeds 75s and the member is needed
+	// for quorum.
 	MaxPause time.Duration `yaml:"max_pause" default:"30s"`
 }
 
 // Compact configures how much history a compaction keeps.
 type Compact struct {
 	// How much history to keep. If this is not set, a NOSPACE recovery compacts up to the newest revision. If it is
-	// set, the recovery may have to wait this long, or twice as long if it deletes events.
+	// set, a recovery may have to wait for this duration, or for twice this duration if the recovery deletes events.
 	Keep time.Duration `yaml:"keep" default:"10m"`
 }
 
 // PruneEvents selects the Kubernetes events to delete.
 type PruneEvents struct {
-	// Key prefix of the events, which must end with `/events/` or `/events/NAMESPACE/`. If the API server uses a
-	// prefix other than `/registry/`, it is detected automatically.
+	// Key prefix of the events. Must end with `/events/` or `/events/NAMESPACE/`. If the API server stores its keys
+	// under a prefix other than `/registry/`, that prefix is detected automatically.
 	Prefix string `yaml:"prefix" default:"/registry/events/"`
-	// Only events that have not been modified for this long are deleted. If this is not set, a NOSPACE recovery
+	// Minimum time since an event was last modified before it can be deleted. If this is not set, a NOSPACE recovery
 	// deletes events of any age, oldest first.
 	OlderThan time.Duration `yaml:"older_than" default:"30m"`
 	// Maximum number of events to delete per run, or per NOSPACE alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
-	// Number of events at which an alert can trigger deletion. Unless the NOSPACE alarm is active, either this or
-	// `min_quota_share` must be reached.
+	// Minimum number of events required for an alert to trigger deletion. Reaching either this threshold or
+	// `min_quota_share` is enough. Neither threshold applies while the NOSPACE alarm is active.
 	MinKeys int `yaml:"min_keys" default:"10000" zero:"any"`
-	// Estimated fraction of the quota used by events at which an alert can trigger deletion. Unless the NOSPACE
-	// alarm is active, either this or `min_keys` must be reached.
+	// Minimum fraction of the quota that events must be estimated to use for an alert to trigger deletion. Reaching
+	// either this threshold or `min_keys` is enough. Neither threshold applies while the NOSPACE alarm is active.
 	MinQuotaShare float64 `yaml:"min_quota_share" default:"0.1" zero:"any"`
 	// Maximum number of events to delete per second. The rate is reduced while etcd is slow. If this is not set,
 	// NOSPACE recoveries are not rate-limited.
@@ -250,13 +251,14 @@ type PruneEvents struct {
 
 // Snapshot configures where the snapshot action writes its snapshots.
 type Snapshot struct {
-	// Name of a store in the cluster's `backups`. Its `path` must be a directory.
+	// Name of a store in the cluster's `backups`. The store's `path` must be a directory.
 	Store string `yaml:"store"`
-	// How many of the remediator's own snapshots to keep. 0 keeps all of them. Rescue snapshots do not count.
+	// How many of the remediator's own snapshots to keep, not counting rescue snapshots. 0 keeps all snapshots.
 	Keep int `yaml:"keep"`
 }
 
-// DefaultPolicy returns the policy for a manual run that does not name one. It deletes no events.
+// DefaultPolicy returns the policy for a manual run that does not specify a policy. The default policy
+// deletes no events.
 func DefaultPolicy(action string) Policy {
 	p := Default[Policy]()
 	p.Action = action
@@ -270,14 +272,15 @@ func (p Policy) EndsOutage() bool { return p.Action == ActionRecoverSpace || p.A
 // QuorumLostAlert is the name of the alert that triggers a rescue snapshot.
 const QuorumLostAlert = "EtcdQuorumLost"
 
-// OnlyRescues reports whether p is a named snapshot policy without a store, which takes only rescue snapshots.
+// OnlyRescues reports whether p is a named snapshot policy without a store. Such a policy takes only rescue
+// snapshots.
 func (p Policy) OnlyRescues() bool {
 	return p.Action == ActionSnapshot && p.Name != "" && p.Snapshot == nil
 }
 
-// Account returns the key under which the cooldown and budget are tracked in the state file. It is the policy name.
-// Manual runs without a policy have one key per action, so that a manual compaction does not use up the budget of
-// the defragmentation that follows it.
+// Account returns the key under which the state file tracks the cooldown and budget, which is normally the policy
+// name. Manual runs without a policy have one key per action so that a manual compaction does not use up the budget
+// for the defragmentation that follows it.
 func (p Policy) Account() string { return cmp.Or(p.Name, "(by hand) "+p.Action) }
 
 // ParseEventsPrefix returns prefix unchanged, or an error if it is not a prefix of Kubernetes events.
@@ -288,7 +291,7 @@ func ParseEventsPrefix(prefix string) (string, error) {
 	return prefix, nil
 }
 
-// actionsByField lists the policy fields that only apply to some actions.
+// actionsByField maps each action-specific policy field to the actions that it applies to.
 var actionsByField = map[string][]string{
 	"defrag":         {ActionDefrag, ActionRecoverSpace},
 	"compact":        {ActionCompact, ActionRecoverSpace},
@@ -297,7 +300,7 @@ var actionsByField = map[string][]string{
 	"min_quota_used": {ActionRecoverSpace},
 }
 
-// check validates the policy against the clusters in cfg, and records which fields are set explicitly.
+// check validates the policy against the clusters in cfg and records which fields are set explicitly.
 func (p *Policy) check(at location, cfg *Config) {
 	p.Explicit = Explicit{
 		StableFor:     at.field("stable_for").isSet(),
@@ -409,11 +412,11 @@ func (p *Policy) coveredNames(clusters []Cluster) []string {
 	return names
 }
 
-// ForRemediator returns a copy of the configuration in which the cluster patterns of each policy are
-// replaced by the names of the clusters that they currently match.
+// ForRemediator returns a copy of the configuration in which each policy's cluster patterns are replaced
+// by the names of the matching clusters.
 //
-// A cluster is moved to Failed if check returns an error for it, or if it lacks a backup store that one of
-// its policies needs. Dropping only that policy would be unsafe, because a manual run would then use the
+// A cluster is moved to Failed if check returns an error for it or if it lacks a backup store that one of
+// its policies needs. Dropping only that policy would be unsafe because a manual run would then use the
 // defaults instead of the policy's limits.
 func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 	resolved := *c
@@ -452,7 +455,7 @@ func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 	return &resolved
 }
 
-// addFailure adds a cluster to c.Failed, or adds err to its entry if it has already failed.
+// addFailure adds a cluster to c.Failed. If the cluster is already listed, err is joined to the existing error.
 func (c *Config) addFailure(cluster Cluster, err error) {
 	i := slices.IndexFunc(c.Failed, func(f Failure) bool { return f.Name == cluster.Name })
 	if i >= 0 {
@@ -463,22 +466,22 @@ func (c *Config) addFailure(cluster Cluster, err error) {
 	c.Failed = append(c.Failed, Failure{Name: cluster.Name, Labels: cluster.Labels, Err: err})
 }
 
-// hasCluster reports whether a pattern matches any cluster, including failed ones.
+// hasCluster reports whether a pattern matches any cluster, valid or failed.
 func (c *Config) hasCluster(pattern string) bool {
 	matchesValid := slices.ContainsFunc(c.Clusters, func(cluster Cluster) bool { return matchesName(pattern, cluster.Name) })
 	matchesFailed := slices.ContainsFunc(c.Failed, func(f Failure) bool { return matchesName(pattern, f.Name) })
 	return matchesValid || matchesFailed
 }
 
-// checkFraction reports a value above 1. Negative values are already rejected during decoding.
+// checkFraction reports an error if value is above 1 or NaN. Decoding has already rejected negative values.
 func (l location) checkFraction(value float64) {
 	if value > 1 || math.IsNaN(value) {
 		l.errorf("must be between 0 and 1")
 	}
 }
 
-// missingBackups returns a policy field and a description of the problem if the cluster lacks a backup store that
-// the policy needs. Otherwise both results are empty.
+// missingBackups checks whether the cluster has the backup stores that the policy needs. If a store is missing, it
+// returns the policy field that needs the store and a description of the problem. Otherwise, both results are empty.
 func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	if p.RequireSnapshot > 0 && len(c.Backups) == 0 {
 		return "require_snapshot", fmt.Sprintf("cluster %s has no backups: add a store, or set require_snapshot to off", c.Name)
@@ -491,7 +494,7 @@ func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	return "", ""
 }
 
-// whyNeverTriggered returns the reason why no alert can trigger the policy, or "" if it finds none.
+// whyNeverTriggered explains why no alert can trigger the policy. It returns "" if it finds no such problem.
 func (p *Policy) whyNeverTriggered(clusterLabel string) string {
 	if p.Matchers == nil {
 		return "it has no matchers; set `matchers: []` if it is only for manual runs"
@@ -502,7 +505,7 @@ func (p *Policy) whyNeverTriggered(clusterLabel string) string {
 
 	hasPattern := slices.ContainsFunc(p.Clusters, func(name string) bool { return strings.Contains(name, "*") })
 	for _, m := range p.Matchers {
-		var candidates []string // the only values that the label can have, if they are known
+		var candidates []string // every value that the label can have, or nil if unknown
 		switch {
 		case m.Name == clusterLabel && !hasPattern:
 			candidates = append([]string{""}, p.Clusters...) // with only one cluster, alerts may omit the label
@@ -515,7 +518,7 @@ func (p *Policy) whyNeverTriggered(clusterLabel string) string {
 			return fmt.Sprintf("no alert can match all matchers for %s (use =~ for several values)", m.Name)
 		}
 
-		// An alert name that starts with Etcd, but that etcdops does not ship, is probably a typo.
+		// An alert name that starts with Etcd but is not an etcdops alert is probably a typo.
 		namesEtcdAlert := m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd")
 		if namesEtcdAlert && !slices.ContainsFunc(strings.Fields(alertNames), m.Matches) {
 			return fmt.Sprintf("there is no alert %q in etcdops", m.Value)
