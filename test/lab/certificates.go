@@ -10,7 +10,7 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// certificates holds a lab's certificates, whose files are all in one directory.
+// certificates holds a lab's CAs and client certificates. All certificate files are written to dir.
 type certificates struct {
 	dir     string
 	ca      *pki.CA
@@ -28,7 +28,7 @@ func newCertificates(dir string) (_ *certificates, err error) {
 		return nil, err
 	}
 
-	// With authentication enabled, etcd uses the common name as the user of a client without a token.
+	// With authentication enabled, etcd identifies a client that has no token by its certificate's common name.
 	if c.client, err = c.ca.Client(pki.Spec{CommonName: "etcdops-lab-client"}); err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func newCertificates(dir string) (_ *certificates, err error) {
 
 func (c *certificates) file(name string) string { return filepath.Join(c.dir, name) }
 
-// issueMember issues the certificates of a member.
+// issueMember issues a member's server and peer certificates.
 func (c *certificates) issueMember(m *Member) error {
 	var server ServerCert
 	if m.options.ServerCert != nil {
@@ -83,18 +83,19 @@ func (l *Lab) CA() *pki.CA { return l.pki.ca }
 // ForeignCA returns a certificate authority that clients do not trust.
 func (l *Lab) ForeignCA() *pki.CA { return l.pki.foreign }
 
-// CAFile returns the certificate file of CA, or "" without TLS.
+// CAFile returns the path of the trusted CA's certificate, or "" if the lab does not use TLS.
 func (l *Lab) CAFile() string { return l.certificate("ca.crt", l.options.TLS != Plain) }
 
-// ForeignCAFile returns the certificate file of ForeignCA, or "" without TLS.
+// ForeignCAFile returns the path of the foreign CA's certificate, or "" if the lab does not use TLS.
 func (l *Lab) ForeignCAFile() string { return l.certificate("foreign-ca.crt", l.options.TLS != Plain) }
 
-// ClientCert returns the client certificate file, or "" if clients need none.
+// ClientCert returns the path of the client certificate, or "" if clients do not need a certificate.
 func (l *Lab) ClientCert() string { return l.certificate("client.crt", l.options.TLS == MTLS) }
 
-// ClientKey returns the key file for ClientCert.
+// ClientKey returns the path of the private key for ClientCert.
 func (l *Lab) ClientKey() string { return l.certificate("client.key", l.options.TLS == MTLS) }
 
+// certificate returns the path of a file in the certificate directory, or "" if used is false.
 func (l *Lab) certificate(name string, used bool) string {
 	if !used {
 		return ""
@@ -102,7 +103,7 @@ func (l *Lab) certificate(name string, used bool) string {
 	return l.pki.file(name)
 }
 
-// IssueClient issues another client certificate, for example an expired one.
+// IssueClient issues an additional client certificate, such as an expired certificate, and returns its files.
 func (l *Lab) IssueClient(spec pki.Spec) (certFile, keyFile string, err error) {
 	pair, err := l.pki.ca.Client(spec)
 	if err != nil {
@@ -114,7 +115,7 @@ func (l *Lab) IssueClient(spec pki.Spec) (certFile, keyFile string, err error) {
 	return certFile, keyFile, pair.Write(certFile, keyFile)
 }
 
-// TLSConfig returns the TLS configuration for a client, or nil without TLS.
+// TLSConfig returns the TLS configuration for a client, or nil if the lab does not use TLS.
 func (l *Lab) TLSConfig() (*tls.Config, error) {
 	if l.pki == nil {
 		return nil, nil

@@ -26,6 +26,9 @@ import (
 	"github.com/etcdops/etcdops/test/etcdbin"
 )
 
+// changeTimeout limits one attempt to transfer leadership or remove a member.
+const changeTimeout = 5 * time.Second
+
 // AddLearner adds a learner, starts it, and waits until the lab is ready. The learner is appended
 // to Members. Its index in Options.Member is the number of members that were created before it.
 func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
@@ -47,7 +50,7 @@ func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
 	m.state = "existing"
 	m.cluster = m.initialClusterOf(added.Members)
 
-	// The learner may contact any member, so all of them must have applied the change.
+	// The learner may contact any member, so every member must have applied the change first.
 	if err := l.WaitReady(ctx); err != nil {
 		return nil, err
 	}
@@ -68,7 +71,7 @@ func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
 func (m *Member) initialClusterOf(members []*pb.Member) string {
 	var entries []string
 	for _, member := range members {
-		// An unstarted member has no name yet, and etcd accepts any name for it.
+		// An unstarted member has no name yet, and etcd accepts any placeholder.
 		name := cmp.Or(member.Name, fmt.Sprintf("unstarted-%x", member.ID))
 		if member.ID == m.id {
 			name = m.name
@@ -94,8 +97,8 @@ func (l *Lab) Promote(ctx context.Context, m *Member) error {
 	})
 }
 
-// MoveLeader transfers the leadership to member i of Members. It retries, because a transfer can
-// time out on a busy machine.
+// MoveLeader transfers leadership to Member(i). It retries because a transfer can time out on a busy
+// machine.
 func (l *Lab) MoveLeader(ctx context.Context, i int) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -110,7 +113,7 @@ func (l *Lab) MoveLeader(ctx context.Context, i int) error {
 			return err
 		}
 
-		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
+		attempt, cancel := context.WithTimeout(ctx, changeTimeout)
 		defer cancel()
 		_, err = client.MoveLeader(attempt, l.Member(i).ID())
 		return err
@@ -125,11 +128,11 @@ func (l *Lab) Remove(ctx context.Context, m *Member) error {
 	}
 
 	err = l.poll(ctx, "remove "+m.name, func() error {
-		attempt, cancel := context.WithTimeout(ctx, 5*time.Second) // the next attempt goes to another member
+		attempt, cancel := context.WithTimeout(ctx, changeTimeout) // the next attempt goes to another member
 		defer cancel()
 
 		_, err := client.MemberRemove(attempt, m.ID())
-		if errors.Is(err, rpctypes.ErrMemberNotFound) {
+		if errors.Is(err, rpctypes.ErrMemberNotFound) { // an earlier attempt may have succeeded
 			return nil
 		}
 		return err
@@ -144,8 +147,8 @@ func (l *Lab) Remove(ctx context.Context, m *Member) error {
 	return errors.Join(m.close(), os.RemoveAll(m.DataDir()))
 }
 
-// AddUnstarted adds a voter that is never started. It counts toward the quorum, so a single-member
-// cluster loses its quorum.
+// AddUnstarted adds a voter that is never started. The voter still counts toward the cluster size, so a
+// single-member cluster loses quorum.
 func (l *Lab) AddUnstarted(ctx context.Context) (id uint64, peerURL string, err error) {
 	port, err := l.ports.reserve()
 	if err != nil {
@@ -163,8 +166,8 @@ func (l *Lab) AddUnstarted(ctx context.Context) (id uint64, peerURL string, err 
 	return added.Member.ID, l.url(port), nil
 }
 
-// waitForStorageVersion waits until the members of a new 3.7 cluster have stored their storage version.
-// Until then, the cluster version in a snapshot contradicts it, and the snapshot fails verification.
+// waitForStorageVersion waits until the members of a new 3.7 cluster have recorded their storage version.
+// A snapshot taken earlier fails verification because its cluster and storage versions disagree.
 func (l *Lab) waitForStorageVersion(ctx context.Context) error {
 	isOlder := func(m *Member) bool { return !strings.HasPrefix(m.version, "3.7.") }
 	if slices.ContainsFunc(l.Members(), isOlder) {
@@ -222,8 +225,8 @@ func (l *Lab) Snapshot(ctx context.Context, file string) error {
 	return errors.Join(err, target.Close())
 }
 
-// Restore replaces the data of all members with a snapshot, without bumping the revision, and
-// waits until the lab is ready. The cluster ID and member IDs stay the same.
+// Restore replaces every member's data with a snapshot, without bumping the revision, and waits
+// until the lab is ready. The cluster ID and member IDs stay the same.
 func (l *Lab) Restore(ctx context.Context, snapshot string) error {
 	etcdutl, err := etcdbin.Path(ctx, strings.TrimSuffix(l.options.Version, etcdbin.SkewSuffix), etcdbin.Etcdutl)
 	if err != nil {
@@ -261,10 +264,10 @@ func (l *Lab) Restore(ctx context.Context, snapshot string) error {
 	return l.WaitReady(ctx)
 }
 
-// User is an etcd user that may read the keys below one prefix.
+// User is an etcd user that may read the keys under one prefix.
 type User struct {
 	Name     string
-	Password string // if empty, the user can only authenticate with a certificate for Name
+	Password string // if empty, the user can authenticate only with a certificate for Name
 	Prefix   string // if empty, the user may read nothing
 }
 
@@ -330,7 +333,7 @@ const (
 	fillBytes  = 256 << 10
 )
 
-// FillToNoSpace writes until a database reaches its quota, and waits until all voters report the
+// FillToNoSpace writes keys until a database reaches its quota, then waits until all voters report the
 // NOSPACE alarm. Options.QuotaBytes must be set.
 func (l *Lab) FillToNoSpace(ctx context.Context) error {
 	client, err := l.Client()
@@ -351,8 +354,8 @@ func (l *Lab) FillToNoSpace(ctx context.Context) error {
 	}
 }
 
-// RecoverSpace undoes FillToNoSpace: it deletes the keys, compacts, defragments all
-// voters and disarms the alarms.
+// RecoverSpace undoes FillToNoSpace: it deletes the keys, compacts, defragments all voters, and
+// disarms the alarms.
 func (l *Lab) RecoverSpace(ctx context.Context) error {
 	client, err := l.Client()
 	if err != nil {
@@ -377,7 +380,7 @@ func (l *Lab) RecoverSpace(ctx context.Context) error {
 	return l.Disarm(ctx)
 }
 
-// Disarm disarms all alarms and waits until no voter reports one.
+// Disarm disarms all alarms and waits until no voter reports an alarm.
 func (l *Lab) Disarm(ctx context.Context) error {
 	client, err := l.Client()
 	if err != nil {
@@ -391,8 +394,8 @@ func (l *Lab) Disarm(ctx context.Context) error {
 	return l.waitForAlarmState(ctx, false)
 }
 
-// waitForAlarmState waits until all running voters report an alarm, or until none does if wantAlarm is false.
-// It uses Status, which reports alarms without writing to the raft log.
+// waitForAlarmState waits until all running voters report an alarm or, if wantAlarm is false, until none
+// does. It uses Status, which reports alarms without writing to the Raft log.
 func (l *Lab) waitForAlarmState(ctx context.Context, wantAlarm bool) error {
 	return l.poll(ctx, "wait for alarms", func() error {
 		for _, m := range l.Members() {
@@ -419,8 +422,8 @@ func (l *Lab) waitForAlarmState(ctx context.Context, wantAlarm bool) error {
 	})
 }
 
-// AlterValue changes the last byte of a key's newest value in the database of a stopped
-// member, as a bad disk or a bug would.
+// AlterValue flips a bit in the last byte of a key's newest value, as a bad disk or a bug might. It edits
+// the database file directly, so the member must be stopped.
 func (m *Member) AlterValue(key string) error {
 	db, err := bbolt.Open(m.databasePath(), 0o600, &bbolt.Options{Timeout: 5 * time.Second, NoFreelistSync: true})
 	if err != nil {

@@ -19,20 +19,21 @@ import (
 )
 
 const (
-	// attemptTimeout limits a request that is retried if it fails.
+	// attemptTimeout limits one attempt to ask a member for its leader.
 	attemptTimeout = 2 * time.Second
 	// connectTimeout limits a TLS handshake or a login.
 	connectTimeout = 10 * time.Second
 )
 
-// Client returns a client with administrator rights that is connected to all voters. The lab closes
-// it. EnableAuth invalidates the client, so call Client again afterward.
+// Client returns an administrator client that is connected to all voters. The lab closes the client.
+// EnableAuth invalidates it, so call Client again afterward.
 func (l *Lab) Client() (*clientv3.Client, error) {
 	return l.client(slices.DeleteFunc(l.Members(), func(m *Member) bool { return m.learner })...)
 }
 
+// client returns the administrator client for the given members, creating it on first use.
 func (l *Lab) client(members ...*Member) (*clientv3.Client, error) {
-	// Members restart often, so the client reconnects much sooner than by default.
+	// Members restart often, so reconnect much sooner than gRPC does by default.
 	reconnect := grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, MaxDelay: 200 * time.Millisecond},
 		MinConnectTimeout: connectTimeout,
@@ -95,7 +96,7 @@ func (l *Lab) poll(ctx context.Context, what string, try func() error) error {
 	}
 }
 
-// WaitReady waits until all members that are running and not paused serve a read and agree on the
+// WaitReady waits until every running, unpaused member serves a read and all of them agree on the
 // leader. The read is linearizable for voters and serializable for learners.
 func (l *Lab) WaitReady(ctx context.Context) error {
 	return l.poll(ctx, "lab is not ready", func() error {
@@ -104,7 +105,7 @@ func (l *Lab) WaitReady(ctx context.Context) error {
 	})
 }
 
-// Leader returns the index of the leader in Members. It waits until there is one.
+// Leader waits until there is a leader and returns its index in Members.
 func (l *Lab) Leader(ctx context.Context) (int, error) {
 	leader := -1
 	err := l.poll(ctx, "find the leader", func() error {
@@ -148,7 +149,8 @@ func (l *Lab) leader(ctx context.Context) (uint64, error) {
 	return agreed[0], nil
 }
 
-// leader returns the leader that the member reports, or 0 for a learner that denies access.
+// leader returns the leader ID that the member reports, or 0 if the member is a learner that denies
+// access. It also records the member's own ID.
 func (m *Member) leader(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
@@ -164,7 +166,7 @@ func (m *Member) leader(ctx context.Context) (uint64, error) {
 	_, err = client.Get(ctx, "health", options...)
 	denied := errors.Is(err, rpctypes.ErrUserEmpty) || errors.Is(err, rpctypes.ErrPermissionDenied)
 	if m.learner && denied {
-		return 0, nil // with authentication enabled, a learner only serves clients with certificates
+		return 0, nil // with authentication enabled, a learner serves only clients with certificates
 	}
 	if err != nil {
 		return 0, fmt.Errorf("member %s: %w", m.name, err)

@@ -9,8 +9,8 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// WriteConfig writes etcdops.yml to the lab's directory and returns its path. The file configures
-// this lab as its only cluster, and authenticates as user unless that is nil.
+// WriteConfig writes etcdops.yml to the lab's directory and returns the file's path. The file lists
+// this lab as its only cluster. If user is not nil, the file includes that user's credentials.
 func (l *Lab) WriteConfig(user *User) (string, error) {
 	var text, metricsURLs, dataDirs strings.Builder
 	for _, m := range l.Members() {

@@ -13,8 +13,8 @@ import (
 	"strconv"
 )
 
-// startRelay listens on the member's peer URL and forwards requests to targetURL, on which the
-// etcd process listens. The relay does not support TLS.
+// startRelay starts a proxy that listens on the member's peer URL and forwards requests to the etcd
+// process at targetURL. The relay does not support TLS.
 func (m *Member) startRelay(targetURL string) error {
 	advertised, err := url.Parse(m.peerURL)
 	if err != nil {
@@ -35,7 +35,7 @@ func (m *Member) startRelay(targetURL string) error {
 	discard := log.New(io.Discard, "", 0)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = &http.Transport{}
-	proxy.FlushInterval = -1
+	proxy.FlushInterval = -1 // flush after every write, since Raft messages are streamed
 	proxy.ErrorLog = discard
 	proxy.ModifyResponse = m.lab.delayResponse
 
@@ -44,8 +44,8 @@ func (m *Member) startRelay(targetURL string) error {
 	return nil
 }
 
-// whileConnected passes peer requests to next. It rejects or cancels a request if either member is
-// isolated or the link between them is cut.
+// whileConnected passes peer requests to next. It rejects or cancels a request if the sender or receiver
+// is isolated or the link between them is cut.
 func (m *Member) whileConnected(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		senderID := r.Header.Get("X-Server-From") // set by etcd
@@ -69,6 +69,7 @@ func (m *Member) whileConnected(next http.Handler) http.HandlerFunc {
 	}
 }
 
+// memberByID returns the member with the given hexadecimal ID, or nil if there is none.
 func (l *Lab) memberByID(id string) *Member {
 	for _, m := range l.Members() {
 		if strconv.FormatUint(m.ID(), 16) == id {
@@ -85,7 +86,7 @@ func (m *Member) currentLink() context.Context {
 }
 
 // Isolate disconnects the member from all of its peers until Rejoin is called. Clients can still
-// reach it. It requires Options.Relay.
+// reach the member. Isolate requires Options.Relay.
 func (m *Member) Isolate() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -26,7 +26,7 @@ import (
 // startTimeout is how long new members may take to elect a leader, even on a busy machine.
 const startTimeout = 2 * time.Minute
 
-// DefaultVersion is the etcd version of members whose options do not set one.
+// DefaultVersion is the etcd version to run if the options do not specify a version.
 const DefaultVersion = "3.7.3"
 
 // TLSMode selects how the members' ports are secured.
@@ -39,8 +39,8 @@ const (
 	Plain                    // no TLS
 )
 
-// Options describe a cluster. The zero value is three members over mutual TLS on free
-// ports in a temporary directory.
+// Options describes a cluster. The zero value starts three members that use mutual TLS, listen on
+// free ports, and store their data in a temporary directory.
 type Options struct {
 	Members    int    // number of voters; defaults to 3
 	Version    string // defaults to DefaultVersion
@@ -48,31 +48,31 @@ type Options struct {
 	QuotaBytes int64    // --quota-backend-bytes; 0 keeps etcd's default
 	Fsync      bool     // sync writes to disk; etcd 3.4 always does
 	Args       []string // additional flags for every member
-	Socket     bool     // also listen on a Unix socket, and advertise it
+	Socket     bool     // also listen on a Unix socket and advertise it
 
-	// Dir holds certificates, data and logs. By default, it is a temporary directory that Close removes.
+	// Dir holds certificates, data, and logs. By default, it is a temporary directory that Close removes.
 	Dir string
-	// BasePort fixes the ports. Member i listens for clients on BasePort+10*i, and uses the next
-	// three ports for peers, HTTP and the relay. By default, members use free ports.
+	// BasePort selects fixed ports. Member i listens for clients on BasePort+10*i and uses the next
+	// three ports for peers, HTTP, and the relay. By default, members use free ports.
 	BasePort int
-	// Relay sends peer traffic through a proxy, which Isolate, Cut and Delay need. It requires Plain.
+	// Relay sends peer traffic through a proxy, as required by Isolate, Cut, and Delay. TLS must be Plain.
 	Relay bool
-	// Member holds the options of individual members, by index.
+	// Member holds per-member options, keyed by member index.
 	Member map[int]MemberOptions
 }
 
-// MemberOptions are the options of one member.
+// MemberOptions holds the options of one member.
 type MemberOptions struct {
 	Version    string
 	Args       []string      // additional flags
 	ClockSkew  time.Duration // added to the member's wall clock
 	OpenFiles  int           // file descriptor limit; 0 inherits the limit of this process
-	GRPCOnly   bool          // serve /metrics, /health and /version on a separate port; not in etcd 3.4
-	Advertise  []string      // client URLs to advertise instead of the real one
-	ServerCert *ServerCert   // certificate of the client port
+	GRPCOnly   bool          // serve /metrics, /health, and /version on a separate port; requires etcd 3.5 or later
+	Advertise  []string      // client URLs to advertise instead of the real URL
+	ServerCert *ServerCert   // certificate for the client port
 }
 
-// ServerCert describes the certificate of a member's client port.
+// ServerCert describes the certificate for a member's client port.
 type ServerCert struct {
 	pki.Spec      // Hosts defaults to the loopback addresses
 	Foreign  bool // issued by a CA that clients do not trust
@@ -82,16 +82,16 @@ type ServerCert struct {
 type Lab struct {
 	options Options
 	dir     string
-	token   string // differs between labs, so that members reject peers of another lab
+	token   string // unique cluster token, which makes members reject peers from another lab
 	pki     *certificates
 	ports   portLocks
 	delay   atomic.Int64 // one-way delay of the relays, in nanoseconds
 
 	mu       sync.Mutex
 	members  []*Member
-	created  int                         // number of members, including removed ones
+	created  int                         // number of members ever created, including removed members
 	clients  map[string]*clientv3.Client // by comma-separated client URLs
-	user     string                      // administrator, once authentication is enabled
+	user     string                      // the administrator's name, once authentication is enabled
 	password string
 	closed   bool
 }
@@ -101,14 +101,14 @@ func Start(ctx context.Context, options Options) (*Lab, error) {
 	options.Members = cmp.Or(options.Members, 3)
 	options.Version = cmp.Or(options.Version, DefaultVersion)
 
-	// Build the binaries first, so that the build does not count toward startTimeout.
+	// Build the binaries first so that the build does not count toward startTimeout.
 	for i := range options.Members {
 		if _, err := etcdbin.Path(ctx, options.binaryVersion(i), etcdbin.Etcd); err != nil {
 			return nil, fmt.Errorf("start lab: %w", err)
 		}
 	}
 
-	// Another process may take a free port before etcd listens on it.
+	// Another process may take a free port before etcd listens on it, so retry with new ports.
 	const maxAttempts = 5
 	for attempt := 1; ; attempt++ {
 		l, err := start(ctx, options)
@@ -132,6 +132,7 @@ func (o Options) binaryVersion(i int) string {
 	return version
 }
 
+// start makes one attempt to start a cluster and cleans up if the attempt fails.
 func start(ctx context.Context, options Options) (_ *Lab, err error) {
 	l := &Lab{
 		options: options,
@@ -217,7 +218,7 @@ func (l *Lab) Close() error {
 	return errors.Join(errs...)
 }
 
-// Dir returns the directory that holds certificates, data and logs.
+// Dir returns the directory that holds certificates, data, and logs.
 func (l *Lab) Dir() string { return l.dir }
 
 func (l *Lab) path(elements ...string) string {
@@ -231,7 +232,7 @@ func (l *Lab) Members() []*Member {
 	return append([]*Member(nil), l.members...)
 }
 
-// Member returns member i of Members.
+// Member returns the member at index i in Members.
 func (l *Lab) Member(i int) *Member { return l.Members()[i] }
 
 // Endpoints returns the client URLs of all members, whether or not they are running.

@@ -15,11 +15,11 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// LoadOptions describe keys that resemble those of a Kubernetes cluster. The same options always
+// LoadOptions describes a set of keys that resembles a Kubernetes cluster's data. The same options always
 // produce the same keys and values.
 type LoadOptions struct {
-	Keys       int    // number of keys below /registry/, excluding events
-	Events     int    // number of keys below /registry/events/
+	Keys       int    // number of keys under /registry/, excluding events
+	Events     int    // number of keys under /registry/events/
 	Namespaces int    // defaults to 20; the first namespaces get the most keys
 	ValueBytes int    // mean value size; defaults to a typical size for each resource
 	Seed       uint64 // varies the names and values
@@ -29,7 +29,7 @@ type LoadOptions struct {
 type resource struct {
 	share int    // percentage of the keys
 	bytes int    // mean value size
-	key   string // format string for the namespace and name
+	key   string // format string for the key; its arguments are the namespace and name
 }
 
 var (
@@ -48,9 +48,10 @@ var (
 const (
 	maxBatchPuts  = 100     // etcd accepts up to 128 operations in a transaction
 	maxBatchBytes = 1 << 20 // etcd accepts requests of up to 1.5 MiB
+	maxWriters    = 4       // number of batches written concurrently
 )
 
-// Load writes the keys that options describe. Each value is "k8s\0" followed by random bytes.
+// Load writes the keys described by options. Each value is "k8s\0" followed by random bytes.
 func (l *Lab) Load(ctx context.Context, options LoadOptions) error {
 	client, err := l.Client()
 	if err != nil {
@@ -60,7 +61,7 @@ func (l *Lab) Load(ctx context.Context, options LoadOptions) error {
 	options.Namespaces = cmp.Or(options.Namespaces, 20)
 	content := rand.NewChaCha8([32]byte{byte(options.Seed)})
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(4)
+	group.SetLimit(maxWriters)
 
 	var batch []clientv3.Op
 	size := 0
@@ -88,7 +89,7 @@ func (l *Lab) Load(ctx context.Context, options LoadOptions) error {
 	return nil
 }
 
-// write commits a batch. It retries, because the leader may change or etcd may be overloaded.
+// write commits a batch. It retries because the leader may change or etcd may be overloaded.
 func write(ctx context.Context, client *clientv3.Client, batch []clientv3.Op) error {
 	const maxAttempts = 5
 
@@ -112,9 +113,10 @@ func (o LoadOptions) keyValue(i int, content *rand.ChaCha8) (key, value string) 
 	skewed := random.Float64() * random.Float64() // favors the first namespaces
 	namespace := fmt.Sprintf("team-%03d", int(skewed*float64(o.Namespaces)))
 
-	const fiveLetters = 27 * 27 * 27 * 27 * 27
+	// Like a pod's name, the name ends in a suffix of up to five characters from a 27-character alphabet.
+	const suffixCount = 27 * 27 * 27 * 27 * 27
 	app := apps[random.IntN(len(apps))]
-	suffix := generatedName(random.Uint64() % fiveLetters)
+	suffix := generatedName(random.Uint64() % suffixCount)
 	name := fmt.Sprintf("%s-%s-%s", app, generatedName(uint64(i)+1), suffix)
 
 	kind := event
@@ -125,16 +127,17 @@ func (o LoadOptions) keyValue(i int, content *rand.ChaCha8) (key, value string) 
 	}
 
 	mean := cmp.Or(o.ValueBytes, kind.bytes)
-	data := make([]byte, mean/2+random.IntN(mean+1))
+	data := make([]byte, mean/2+random.IntN(mean+1)) // between 50% and 150% of the mean
 	_, _ = content.Read(data)
 	copy(data, "k8s\x00")
 	return fmt.Sprintf(kind.key, namespace, name), string(data)
 }
 
-// resourceForKey returns the resource of key i. Every 20 consecutive keys are divided among the
-// resources according to their shares.
+// resourceForKey returns the resource that key i belongs to. Each run of 20 consecutive keys is divided
+// among the resources according to their shares.
 func resourceForKey(i int) resource {
-	percent := i % 20 * 5
+	const cycle = 20 // keys; all shares are multiples of 5%
+	percent := (i % cycle) * (100 / cycle)
 	for _, r := range resources {
 		if percent < r.share {
 			return r

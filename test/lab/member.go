@@ -30,7 +30,7 @@ type Member struct {
 	version       string
 	binary        string
 	clientURL     string
-	httpURL       string // equals clientURL unless the client port only serves gRPC
+	httpURL       string // equals clientURL unless the client port serves only gRPC
 	peerURL       string
 	listenPeerURL string // equals peerURL unless there is a relay
 	cluster       string // --initial-cluster
@@ -41,11 +41,11 @@ type Member struct {
 
 	mu      sync.Mutex
 	process *child.Process
-	up      bool // started, and neither stopped nor killed
+	up      bool // whether the member was started and has not been stopped or killed since
 	paused  bool
 	id      uint64
 
-	// These fields are only used with Options.Relay.
+	// These fields are used only with Options.Relay.
 	relay  *http.Server
 	link   context.Context // canceled while the member is isolated
 	unlink func()
@@ -93,7 +93,7 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 	return m, err
 }
 
-// memberURLs are the URLs that are reserved for one member.
+// memberURLs holds the URLs reserved for one member.
 type memberURLs struct {
 	client      string
 	peer        string
@@ -103,10 +103,12 @@ type memberURLs struct {
 
 // reserveURLs returns the URLs of member i, on free ports unless Options.BasePort is set.
 func (l *Lab) reserveURLs(i int) (memberURLs, error) {
+	const portsPerMember = 10 // see Options.BasePort
+
 	var urls memberURLs
 	for offset, url := range []*string{&urls.client, &urls.peer, &urls.http, &urls.behindRelay} {
 		if l.options.BasePort != 0 {
-			*url = l.url(l.options.BasePort + 10*i + offset)
+			*url = l.url(l.options.BasePort + portsPerMember*i + offset)
 			continue
 		}
 
@@ -152,7 +154,7 @@ func (m *Member) start() error {
 }
 
 func (m *Member) environment() []string {
-	// etcd would read its configuration from these variables.
+	// Drop inherited ETCD_* variables, which etcd would read as configuration.
 	env := slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "ETCD_") })
 
 	return append(env,
@@ -185,7 +187,7 @@ func (m *Member) flags() []string {
 		"--initial-cluster=" + m.cluster,
 		"--initial-cluster-state=" + m.state,
 		"--initial-cluster-token=" + m.lab.token,
-		"--strict-reconfig-check=false", // otherwise a new cluster rejects new members for 5 s
+		"--strict-reconfig-check=false", // otherwise a new cluster rejects new members for 5 seconds
 		"--bcrypt-cost=4",               // the minimum, for fast authentication
 		"--logger=zap",
 		"--log-outputs=stderr",
@@ -221,7 +223,7 @@ func (m *Member) flags() []string {
 func (m *Member) Name() string { return m.name }
 
 // SocketURL returns the URL of the member's socket, which exists if Options.Socket is set. The
-// socket's file name starts with "localhost", so that it matches the member's certificate.
+// socket's file name starts with "localhost" so that it matches the member's certificate.
 func (m *Member) SocketURL() string {
 	scheme := "unixs"
 	if m.lab.options.TLS == Plain {
@@ -233,7 +235,7 @@ func (m *Member) SocketURL() string {
 // ClientURL returns the member's client URL.
 func (m *Member) ClientURL() string { return m.clientURL }
 
-// HTTPURL returns the URL that serves /metrics, /health and /version.
+// HTTPURL returns the URL that serves /metrics, /health, and /version.
 func (m *Member) HTTPURL() string { return m.httpURL }
 
 // PeerURL returns the member's peer URL.
@@ -245,10 +247,10 @@ func (m *Member) DataDir() string { return m.lab.path("members", m.name) }
 // LogFile returns the path of the member's log, which is kept across restarts.
 func (m *Member) LogFile() string { return m.lab.path("logs", m.name+".log") }
 
-// ServerCert returns the certificate file of the client port. etcd reads it on every handshake.
+// ServerCert returns the path of the client port's certificate. etcd rereads the file on every handshake.
 func (m *Member) ServerCert() string { return m.serverCert + ".crt" }
 
-// ServerKey returns the key file for ServerCert.
+// ServerKey returns the path of the private key for ServerCert.
 func (m *Member) ServerKey() string { return m.serverCert + ".key" }
 
 // ID returns the member ID. It may be 0 until the lab has become ready.
@@ -277,8 +279,8 @@ func (m *Member) Pause() error {
 	return waitSuspended(m.process.Process.Pid)
 }
 
-// waitSuspended waits for SIGSTOP to take effect, which happens shortly after it is sent. It only
-// works on Linux, and returns immediately elsewhere.
+// waitSuspended waits for SIGSTOP to take effect, since signal delivery is asynchronous. It works only
+// on Linux and returns immediately elsewhere.
 func waitSuspended(pid int) error {
 	if runtime.GOOS != "linux" {
 		return nil
@@ -290,7 +292,7 @@ func waitSuspended(pid int) error {
 		if err != nil {
 			return err
 		}
-		if strings.Contains(string(stat), ") T ") {
+		if strings.Contains(string(stat), ") T ") { // the state, T for stopped, follows the command name
 			return nil
 		}
 		time.Sleep(time.Millisecond)
@@ -311,8 +313,8 @@ func (m *Member) Kill() error {
 	return m.terminate((*child.Process).Kill)
 }
 
-// Stop sends SIGTERM to the member and waits for it to exit. It kills the member at the deadline
-// of ctx, or after a minute if there is none.
+// Stop sends SIGTERM to the member and waits for it to exit. It kills the member when ctx reaches its
+// deadline, or after a minute if ctx has no deadline.
 func (m *Member) Stop(ctx context.Context) error {
 	return m.terminate(func(p *child.Process) error {
 		grace := time.Minute
@@ -344,9 +346,9 @@ func (m *Member) close() error {
 	return m.Kill()
 }
 
-// Restart stops the member if it is running, and starts it again with the same ports and data. It
-// does not wait for the member to serve requests, which may depend on other members. Use WaitReady
-// for that.
+// Restart stops the member if it is running and starts it again with the same ports and data. It does
+// not wait for the member to serve requests, since that may depend on other members. Use WaitReady to
+// wait.
 func (m *Member) Restart(ctx context.Context) error {
 	if err := m.Stop(ctx); err != nil {
 		return err
@@ -361,7 +363,7 @@ func (m *Member) running() bool {
 	return m.up && !m.paused
 }
 
-// Serves reports whether the member's process is running and is not isolated from its peers.
+// Serves reports whether the member's process is running and is neither paused nor isolated from its peers.
 func (m *Member) Serves() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -370,24 +372,25 @@ func (m *Member) Serves() bool {
 	return m.up && !m.paused && !m.process.Ended() && !isolated
 }
 
-// SetClock sets the skew of the member's wall clock, starting with the next Restart. It requires a
-// version that ends in etcdbin.SkewSuffix.
+// SetClock sets the skew of the member's wall clock, which takes effect at the next Restart. The member's
+// version must end in etcdbin.SkewSuffix.
 func (m *Member) SetClock(skew time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.options.ClockSkew = skew
 }
 
-// AddArgs adds flags, starting with the next Restart. They override earlier flags.
+// AddArgs adds flags that take effect at the next Restart and override earlier flags.
 func (m *Member) AddArgs(args ...string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.options.Args = slices.Concat(m.options.Args, args)
 }
 
+// errorLine matches the log lines that may explain why etcd exited.
 var errorLine = regexp.MustCompile(`(?m)^.*("level":"(error|fatal)"|panic:|not defined|error verifying flags).*$`)
 
-// crashError returns the last errors from the log if the member has exited unexpectedly, and otherwise nil.
+// crashError returns an error with the last logged errors if the member has exited unexpectedly, or else nil.
 func (m *Member) crashError() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -396,9 +399,10 @@ func (m *Member) crashError() error {
 		return nil
 	}
 
+	const maxLines = 5
 	text, err := os.ReadFile(m.LogFile())
 	lines := errorLine.FindAllString(string(text), -1)
-	last := lines[max(0, len(lines)-5):]
+	last := lines[max(0, len(lines)-maxLines):]
 	return errors.Join(fmt.Errorf("member %s has exited:\n%s", m.name, strings.Join(last, "\n")), err)
 }
 

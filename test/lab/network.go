@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// route carries the requests from one member through the relay of another.
+// route carries one member's requests through another member's relay.
 type route struct {
 	open context.Context // canceled by cut
 	cut  func()
@@ -41,21 +41,22 @@ func (l *Lab) Cut(a, b *Member) {
 // Delay sets how long a message takes to travel from one member to another. It requires Options.Relay.
 func (l *Lab) Delay(oneWay time.Duration) { l.delay.Store(int64(oneWay)) }
 
-// delayResponse delays the header by a round trip, and each chunk of the body by the one-way delay.
-// Members stream raft messages in response bodies that never end.
+// delayResponse delays the response header by a round trip and each chunk of the body by the one-way
+// delay. The body needs its own delay because members stream Raft messages in responses that never end.
 func (l *Lab) delayResponse(response *http.Response) error {
 	time.Sleep(2 * time.Duration(l.delay.Load()))
 
 	body := response.Body
 	reader, writer := io.Pipe()
 	response.Body = reader
-	line := delayLine{lab: l, packets: make(chan packet, 256)}
+	const maxInFlight = 256 // packets; writes block while the queue is full
+	line := delayLine{lab: l, packets: make(chan packet, maxInFlight)}
 
 	var readErr error
 	go func() {
 		defer close(line.packets)
 		defer body.Close()
-		_, readErr = io.Copy(line, body) // returns when the request is canceled, at the latest
+		_, readErr = io.Copy(line, body) // returns when the body ends or the request is canceled
 	}()
 	go func() {
 		for p := range line.packets {
@@ -67,12 +68,13 @@ func (l *Lab) delayResponse(response *http.Response) error {
 	return nil
 }
 
+// packet is a chunk of a response body, along with the time at which to deliver it.
 type packet struct {
 	data []byte
 	due  time.Time
 }
 
-// delayLine queues everything written to it, along with the time at which it is due.
+// delayLine is a writer that queues each write as a packet, due after the lab's one-way delay.
 type delayLine struct {
 	lab     *Lab
 	packets chan packet

@@ -14,15 +14,15 @@ import (
 	"syscall"
 )
 
-// Ports are chosen below the ephemeral range, so that no outgoing connection takes the port of a
-// killed member before it restarts.
+// Ports are chosen below the ephemeral range so that an outgoing connection cannot take a killed
+// member's port before the member restarts.
 const (
 	lowestPort  = 10240
 	highestPort = 32000
 )
 
-// portLocks reserves the ports of a lab for its lifetime. Each reservation is a locked file,
-// because other processes are looking for free ports at the same time.
+// portLocks reserves a lab's ports for the lab's lifetime. Other processes look for free ports at the
+// same time, so each reservation is a file lock.
 type portLocks struct {
 	mu    sync.Mutex
 	files []*os.File
@@ -35,7 +35,8 @@ func (l *portLocks) reserve() (int, error) {
 		return 0, err
 	}
 
-	for range 100 {
+	const maxAttempts = 100
+	for range maxAttempts {
 		port := lowestPort + rand.IntN(highestPort-lowestPort)
 		file, err := os.OpenFile(filepath.Join(dir, strconv.Itoa(port)), os.O_CREATE|os.O_RDWR, 0o666)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 
 const requestTimeout = 30 * time.Second
 
-// request sends a request and expects status 200.
+// request sends a request and returns the response body. Any status other than 200 is an error.
 func request(ctx context.Context, method, url string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -24,7 +24,7 @@ func request(ctx context.Context, method, url string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set("Authorization", "Bearer "+token) // for the remediator; the others ignore it
+	request.Header.Set("Authorization", "Bearer "+token) // only the remediator checks the token
 
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
@@ -74,7 +74,7 @@ func (p *Program) Alerts(ctx context.Context) ([]Alert, error) {
 	return response.Data.Alerts, err
 }
 
-// Firing reports whether an alert with that name is firing.
+// Firing reports whether the named alert is firing.
 func (s *Stack) Firing(ctx context.Context, name string) (bool, error) {
 	alerts, err := s.Alerts(ctx)
 	return slices.ContainsFunc(alerts, func(a Alert) bool { return a.Name() == name && a.State == "firing" }), err
@@ -83,7 +83,7 @@ func (s *Stack) Firing(ctx context.Context, name string) (bool, error) {
 // Jobs lists the scrape jobs in deploy/prometheus.yml, in sorted order.
 var Jobs = []string{"alertmanager", "etcd", "etcd_cluster", "etcd_exporter", "etcd_remediator", "prometheus"}
 
-// TargetsUp returns an error unless all Prometheus targets are up and every job has at least one.
+// TargetsUp returns an error unless all Prometheus targets are up and every job in Jobs has a target.
 func TargetsUp(ctx context.Context, prometheus string) error {
 	var response struct {
 		Data struct {
@@ -119,7 +119,7 @@ func (s *Stack) checkScraped(ctx context.Context) error {
 		return err
 	}
 
-	// The targets of the etcd job are discovered one at a time.
+	// The etcd job's targets are discovered one at a time, so some members may still be missing.
 	n, err := s.Series(ctx, `up{job="etcd"} == 1`, time.Now())
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (p *Program) Query(ctx context.Context, query string) ([]Sample, error) {
 	return response.Data.Result, err
 }
 
-// Run is a run of the remediator.
+// Run is a remediation run, as reported by the remediator's API.
 type Run struct {
 	ID         string    `json:"id"`
 	Policy     string    `json:"policy"`
@@ -179,7 +179,7 @@ type Run struct {
 	Steps      []Step    `json:"steps"`
 }
 
-// Guard is the verdict of one guard on a run.
+// Guard is one guard's verdict on a run.
 type Guard struct {
 	Guard   string `json:"guard"`
 	Verdict string `json:"verdict"`
@@ -199,7 +199,7 @@ type Step struct {
 	Error       string    `json:"error"`
 }
 
-// RefusedBy returns the guards that do not allow the run.
+// RefusedBy returns the names of the guards that did not allow the run.
 func (r Run) RefusedBy() []string {
 	var names []string
 	for _, g := range r.Guards {
@@ -210,7 +210,7 @@ func (r Run) RefusedBy() []string {
 	return names
 }
 
-// Runs returns the runs of the remediator, newest first.
+// Runs returns the remediator's runs, newest first.
 func (s *Stack) Runs(ctx context.Context) (runs []Run, err error) {
 	err = get(ctx, s.Remediator.URL+"/api/v1/runs", &runs)
 	return runs, err

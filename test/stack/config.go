@@ -21,12 +21,12 @@ import (
 // token authenticates Alertmanager to the remediator.
 const token = "the-token-of-this-stack"
 
-// Triggers are the alerts that deploy/alertmanager.yml sends to the remediator at any severity.
+// Triggers lists the alerts that deploy/alertmanager.yml sends to the remediator, regardless of severity.
 var Triggers = []string{
 	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood", "EtcdQuorumLost",
 }
 
-// testConfig is appended to the lab's configuration file. It has the policies from the documentation,
+// testConfig is appended to the lab's configuration file. It contains the policies from the documentation,
 // with shorter durations.
 const testConfig = `    discover: true
     keyspaces:
@@ -65,8 +65,8 @@ remediation:
       action: snapshot
 `
 
-// configure writes the configuration for the exporter and the remediator. They use a copy of the
-// client certificate, so that a test can replace it without losing its own access to etcd.
+// configure writes the configuration for the exporter and the remediator. Both use a copy of the client
+// certificate so that a test can replace the copy without losing its own access to etcd.
 func (s *Stack) configure(context.Context) error {
 	base, err := s.Lab.WriteConfig(nil)
 	if err != nil {
@@ -98,7 +98,8 @@ func (s *Stack) configure(context.Context) error {
 	return errors.Join(s.write("token", token+"\n"), s.write("etcdops.yml", text))
 }
 
-// shippedConfig returns the text that replaces testConfig if Options.Shipped is set.
+// shippedConfig returns the policies from the kubeadm overlay, adapted to the lab. The result replaces
+// testConfig if Options.Shipped is set.
 func (s *Stack) shippedConfig() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", "kubernetes", "overlays", "kubeadm", "etcdops.yml"))
 	if err != nil {
@@ -114,7 +115,7 @@ func (s *Stack) shippedConfig() (string, error) {
 	return head + strings.ReplaceAll(policies, "[prod]", "[lab]"), nil
 }
 
-// UseClient replaces the client certificate of the exporter and the remediator.
+// UseClient replaces the client certificate that the exporter and the remediator use.
 func (s *Stack) UseClient(certFile, keyFile string) error {
 	cert, err := os.ReadFile(certFile)
 	if err != nil {
@@ -160,7 +161,7 @@ func (s *Stack) startRemediator(ctx context.Context) (err error) {
 	return err
 }
 
-// RemoveRemediator stops the remediator and unloads its rules.
+// RemoveRemediator stops the remediator and removes its alerting rules from Prometheus.
 func (s *Stack) RemoveRemediator(ctx context.Context) error {
 	if err := errors.Join(s.Remediator.Stop(), os.Remove(s.path("alerts/etcdops-remediation.yaml"))); err != nil {
 		return err
@@ -189,6 +190,7 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 	return err
 }
 
+// writeAlertmanagerConfig adapts deploy/alertmanager.yml to the stack, with webhook as the remediator's URL.
 func (s *Stack) writeAlertmanagerConfig(webhook string) error {
 	addresses := []string{
 		"http://127.0.0.1:10380", webhook,
@@ -247,7 +249,7 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 		return err
 	}
 
-	// Prometheus scrapes itself, and its address is only known now.
+	// Prometheus scrapes itself, but its address was not known until it started.
 	if err := s.writePrometheusConfig(s.Prometheus.address()); err != nil {
 		return err
 	}
@@ -261,8 +263,8 @@ func (s *Stack) reloadPrometheus(ctx context.Context) error {
 	})
 }
 
-// writeRules renders the alerting rules. Rendering takes several seconds, so it copies the shipped rules
-// if all settings have their default values.
+// writeRules renders the alerting rules. Rendering takes several seconds, so writeRules copies the
+// shipped rules instead if all settings have their default values.
 func (s *Stack) writeRules(ctx context.Context, overrides map[string]string) error {
 	if len(s.options.MixinConfig) == 0 && s.options.RepeatInterval == ShippedRepeat {
 		return os.CopyFS(s.path("alerts"), os.DirFS(filepath.Join(s.options.Root, "alerts")))
@@ -284,7 +286,7 @@ func (s *Stack) writePrometheusConfig(ownAddress string) error {
 	)
 }
 
-// AddJob adds a scrape configuration, in one line of YAML, to the running Prometheus.
+// AddJob adds a scrape configuration, given as one line of YAML, to the running Prometheus.
 func (s *Stack) AddJob(ctx context.Context, job string) error {
 	text, err := os.ReadFile(s.path("prometheus.yml"))
 	if err != nil {
@@ -299,7 +301,7 @@ func (s *Stack) AddJob(ctx context.Context, job string) error {
 }
 
 // copyDeployFile copies a file from deploy/, replacing text as strings.NewReplacer(pairs...) does. It returns an
-// error if the file lacks any of the text to be replaced.
+// error if the file lacks any of the strings to be replaced.
 func (s *Stack) copyDeployFile(name string, pairs ...string) error {
 	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", name))
 	if err != nil {
@@ -328,8 +330,8 @@ func (e *NoToolError) Error() string {
 	return fmt.Sprintf("no %s at %s: run make tools", e.Name, e.File)
 }
 
-// Tool returns the path of a tool that make has built, in its pinned version. The error is a
-// *NoToolError if it has not been built.
+// Tool returns the path to the pinned version of a tool built by "make tools". If the tool has not been
+// built, the error is a *NoToolError.
 func Tool(root, name string) (string, error) {
 	version, err := pinnedVersion(root, name)
 	if err != nil {
@@ -348,7 +350,7 @@ func Tool(root, name string) (string, error) {
 	return file, nil
 }
 
-// pinnedVersion returns the version of a tool, as the Makefile determines it.
+// pinnedVersion returns a tool's pinned version, using the same script as the Makefile.
 func pinnedVersion(root, name string) (string, error) {
 	script := filepath.Join(root, "tools", "tool.sh")
 

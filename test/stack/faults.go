@@ -31,9 +31,11 @@ func (s *Stack) Flood(ctx context.Context, n int) error {
 		return err
 	}
 
+	const namespaces = 7
+
 	var batch []clientv3.Op
 	for i := range n {
-		namespace := fmt.Sprintf("team-%02d", i%7)
+		namespace := fmt.Sprintf("team-%02d", i%namespaces)
 		name := fmt.Sprintf("web-%07d", i)
 		value, err := kubernetestest.Event(kubernetes.Event{
 			Namespace: namespace,
@@ -61,7 +63,7 @@ func (s *Stack) Flood(ctx context.Context, n int) error {
 	return nil
 }
 
-// Events returns the number of events.
+// Events returns the number of Kubernetes events in etcd.
 func (s *Stack) Events(ctx context.Context) (int64, error) {
 	client, err := s.Lab.Client()
 	if err != nil {
@@ -75,8 +77,8 @@ func (s *Stack) Events(ctx context.Context) (int64, error) {
 	return got.Count, nil
 }
 
-// Fragment writes the given amount of data, deletes it, and compacts. It waits until every member
-// that responds reports the free space.
+// Fragment writes the given amount of data, deletes it, and compacts. It then waits until every member
+// that responds reports that at most a third of its database is in use.
 func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	client, err := s.Lab.Client()
 	if err != nil {
@@ -100,7 +102,7 @@ func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	}
 
 	return Await(ctx, time.Minute, "all databases have free space", func() error {
-		if err := s.Write(ctx); err != nil { // a follower only updates its size in use with the next write
+		if err := s.Write(ctx); err != nil { // a follower updates DbSizeInUse only on the next write
 			return err
 		}
 
@@ -116,7 +118,7 @@ func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	})
 }
 
-// Fill overwrites one key until a database reaches its quota. A compaction can free all values
+// Fill overwrites one key until a database reaches its quota. A compaction can then free every value
 // but the last.
 func (s *Stack) Fill(ctx context.Context) error {
 	client, err := s.Lab.Client()
@@ -152,7 +154,7 @@ func (s *Stack) TakeBackup(ctx context.Context) error {
 	return errors.Join(os.MkdirAll(s.BackupDir(), 0o700), s.Lab.Snapshot(ctx, filepath.Join(s.BackupDir(), "script.db")))
 }
 
-// AgeBackups backdates all backups, so that they have the given age.
+// AgeBackups backdates all backups so that they have the given age.
 func (s *Stack) AgeBackups(age time.Duration) error {
 	files, err := filepath.Glob(filepath.Join(s.BackupDir(), "*.db"))
 	then := time.Now().Add(-age)

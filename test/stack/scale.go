@@ -14,13 +14,13 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// promQLToken matches a string, a comment, a word (name, number or duration) or one character.
+// promQLToken matches a string, a comment, a word (a name, number, or duration), or a single character.
 var promQLToken = regexp.MustCompile(`(?s)"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" +
 	`|#[^\n]*|[a-zA-Z_][\w:]*|[\w.]+|.`)
 
-// ScaleRules returns a Prometheus rule file in which time passes scale times as fast. It divides
-// ranges, subquery steps, offsets, the horizon of predict_linear, `for`, `keep_firing_for` and group
-// intervals. Other numbers are unchanged, so rates and comparisons with time() remain in real
+// ScaleRules rewrites a Prometheus rule file so that time passes faster by a factor of scale. It divides
+// ranges, subquery steps, offsets, predict_linear's horizon, `for`, `keep_firing_for`, and group
+// intervals by scale. Other numbers are unchanged, so rates and comparisons with time() remain in real
 // seconds. It returns an error if rules is not valid YAML.
 //
 // Do not scale Prometheus's lookback delta. Series that disappear are marked stale immediately, so a
@@ -40,7 +40,7 @@ func ScaleRules(rules string, scale float64) (string, error) {
 	return string(scaled), err
 }
 
-// ScaleRuleFiles applies ScaleRules to the files dir/*.yaml, in place.
+// ScaleRuleFiles applies ScaleRules in place to every *.yaml file in dir.
 func ScaleRuleFiles(dir string, scale float64) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
 	if err != nil {
@@ -63,6 +63,7 @@ func ScaleRuleFiles(dir string, scale float64) error {
 	return nil
 }
 
+// scaleNode scales the durations and expressions in a node of a rule file and in its descendants.
 func scaleNode(node *yaml.Node, scale float64) {
 	if node.Kind != yaml.MappingNode {
 		for _, item := range node.Content {
@@ -71,7 +72,7 @@ func scaleNode(node *yaml.Node, scale float64) {
 		return
 	}
 
-	for i := 0; i < len(node.Content); i += 2 {
+	for i := 0; i < len(node.Content); i += 2 { // keys and values alternate
 		value := node.Content[i+1]
 		switch node.Content[i].Value {
 		case "groups", "rules":
@@ -84,7 +85,7 @@ func scaleNode(node *yaml.Node, scale float64) {
 	}
 }
 
-// scaleExpression divides the durations in a PromQL expression. The horizon of predict_linear is a
+// scaleExpression divides the durations in a PromQL expression by scale. predict_linear's horizon is a
 // number of seconds, so predict_linear(v, t) becomes predict_linear(v, (t) / scale).
 func scaleExpression(expr string, scale float64) string {
 	var (
@@ -114,7 +115,7 @@ func scaleExpression(expr string, scale float64) string {
 	return scaled.String()
 }
 
-// scaleDuration divides a duration such as 3m30s, down to a minimum of 1 ms. Other text is unchanged.
+// scaleDuration divides a duration such as 3m30s by scale, with a minimum of 1ms. Other text is unchanged.
 func scaleDuration(text string, scale float64) string {
 	duration, err := model.ParseDuration(text)
 	if err != nil || duration == 0 {

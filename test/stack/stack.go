@@ -36,20 +36,20 @@ const (
 // ShippedRepeat is the repeat_interval of the remediator's route in deploy/alertmanager.yml.
 const ShippedRepeat = 10 * time.Minute
 
-// Options describe a stack. Only Root is required.
+// Options describes a stack. Only Root is required.
 type Options struct {
 	Root           string            // root directory of the repository
 	Programs       string            // directory with the etcdops binaries; defaults to Root/bin
 	Lab            lab.Options       // defaults to three 3.6.16 members with mutual TLS and a 64 MiB quota
-	Scale          float64           // divides the durations in the alerting rules
+	Scale          float64           // factor by which the durations in the alerting rules are divided
 	MixinConfig    map[string]string // overrides for mixin/config.libsonnet, as Jsonnet expressions
 	ScrapeInterval time.Duration     // scrape and evaluation interval; defaults to 1s
 	RepeatInterval time.Duration     // repeat_interval of the remediator's route; defaults to 10s
 	Mode           string            // the remediator's --mode; defaults to enforce
 	Log            func(format string, args ...any)
 
-	// Shipped keeps the scrape and route intervals from deploy/, and uses the policies from the
-	// kubeadm overlay. Do not combine it with Scale, ScrapeInterval or RepeatInterval.
+	// Shipped keeps the scrape and route intervals from deploy/ and uses the policies from the
+	// kubeadm overlay. Do not combine it with Scale, ScrapeInterval, or RepeatInterval.
 	Shipped bool
 	// Config, if set, edits the configuration file that the exporter and the remediator share.
 	Config func(string) string
@@ -76,7 +76,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Stack is a running stack.
+// Stack is a running etcd cluster, along with the programs that monitor and remediate it.
 type Stack struct {
 	Lab          *lab.Lab
 	Exporter     *Program
@@ -129,6 +129,7 @@ func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 		}
 	}
 
+	// Allow for a few scrape intervals, since targets are first scraped some time after they are discovered.
 	timeout := startTimeout + 4*o.ScrapeInterval
 	return s, Await(ctx, timeout, "Prometheus has scraped every target", func() error { return s.checkScraped(ctx) })
 }
@@ -139,7 +140,7 @@ func (s *Stack) Programs() []*Program {
 	return slices.DeleteFunc(all, func(p *Program) bool { return p == nil })
 }
 
-// Close stops everything and removes all files.
+// Close stops all processes and removes the stack's files.
 func (s *Stack) Close() error {
 	var errs []error
 	for _, p := range slices.Backward(s.Programs()) {
@@ -161,7 +162,7 @@ func (s *Stack) BackupDir() string { return s.path("backups") }
 
 func (s *Stack) path(name string) string { return filepath.Join(s.dir, name) }
 
-// Program is one of the processes of a stack.
+// Program is one of a stack's processes.
 type Program struct {
 	*child.Process
 	Name string
@@ -180,7 +181,7 @@ func (p *Program) Stop() error {
 	return nil
 }
 
-// output collects what a process writes.
+// output collects a process's output. It is safe for concurrent use.
 type output struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -218,7 +219,7 @@ func Build(root, dir string, programs ...string) error {
 }
 
 // PanicPattern matches signs of a panic in a log. The binaries recover from panics, so the exit status
-// alone would not reveal them.
+// alone would not reveal a panic.
 var PanicPattern = regexp.MustCompile(`panic|goroutine \d+ \[|runtime error|nil pointer`)
 
 // RunProgram runs a binary and waits for it to exit. It returns an error if the binary could not be
@@ -231,7 +232,7 @@ func RunProgram(ctx context.Context, binary string, args ...string) (status int,
 
 	err = cmd.Run()
 	if _, exited := errors.AsType[*exec.ExitError](err); exited {
-		err = ctx.Err() // a nonzero status is only an error if ctx killed the process
+		err = ctx.Err() // a nonzero status is an error only if ctx killed the process
 	}
 	if err == nil && PanicPattern.MatchString(log.String()) {
 		err = errors.New("panic")
@@ -272,8 +273,8 @@ func StartProgram(ctx context.Context, binary string, args ...string) (*Program,
 	return p, nil
 }
 
-// Await calls try every 50 ms until it succeeds. After the timeout, or when ctx is done, it
-// returns an error with the description of the condition and the last error from try.
+// Await calls try every 50ms until it succeeds. If the timeout expires or ctx is done first, Await
+// returns an error that includes condition and the last error from try.
 func Await(ctx context.Context, timeout time.Duration, condition string, try func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -302,7 +303,7 @@ type Receiver struct {
 // Notice is one alert in a notification.
 type Notice struct {
 	At     time.Time
-	To     string            // the receiver: critical, warning or info
+	To     string            // name of the Alertmanager receiver: critical, warning, or info
 	Status string            `json:"status"` // firing or resolved
 	Labels map[string]string `json:"labels"`
 }
