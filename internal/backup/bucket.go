@@ -92,7 +92,7 @@ func (b *bucket) configure() error {
 }
 
 // loadConfigFile reads an object store configuration in the Thanos format. It adopts the file's
-// prefix unless a prefix is already set.
+// prefix only before the first client is created, because Prefix is read without holding mu.
 func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) {
 	data, err := os.ReadFile(b.ConfigFile)
 	if err != nil {
@@ -112,7 +112,8 @@ func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) 
 		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, redact(err))
 	}
 
-	if b.Prefix == "" && file.Prefix != "" {
+	isFirstLoad := b.reader == nil
+	if isFirstLoad && b.Prefix == "" && file.Prefix != "" {
 		b.Prefix = strings.Trim(file.Prefix, "/") + "/"
 	}
 	return file.Type, settings, nil

@@ -423,10 +423,9 @@ type ObjStore struct {
 	Type string `yaml:"type"`
 	// Provider-specific settings, in the format that Thanos uses.
 	Config Raw `yaml:"config"`
-	// File that contains `type`, `config`, and optionally `prefix`, as an alternative to setting them here. The file
-	// is reread on every access to the store, so credentials can be rotated without a reload. Once a prefix is in use,
-	// however, a new `prefix` in the file takes effect only when the store is reopened: after a restart, or after a
-	// change to cluster settings such as `backups`. A reload alone does not reopen the store.
+	// File that contains `type`, `config`, and optionally `prefix`, as an alternative to setting them
+	// here. Changes to `config`, such as rotated credentials, take effect without a reload. Changing
+	// `prefix` in the file requires a restart.
 	ConfigFile string `yaml:"config_file" type:"file"`
 	// Prefix under which the snapshots are stored. All other objects are ignored. Takes precedence over a `prefix` in
 	// `config_file`.
