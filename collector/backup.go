@@ -128,7 +128,7 @@ var (
 	drillRecovery = gauge(
 		"backup_restore_drill_recovery_seconds",
 		"Duration of each recovery phase in the last restore drill, in seconds. The phase label is "+
-			"\"download\", \"verify\", \"restore\", \"start etcd\" or \"start kube-apiserver\". Absent if the drill failed.",
+			"\"download\", \"verify\", \"restore\", \"start etcd\", or \"start kube-apiserver\". Absent if the drill failed.",
 		"store", "phase",
 	)
 	drillResources = gauge(

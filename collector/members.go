@@ -38,7 +38,7 @@ var (
 	memberHealthy = gauge(
 		"member_healthy",
 		"Whether the voter responds to a linearizable read. Absent if the exporter has no endpoint for the "+
-			"member, or cannot connect because of a TLS, authentication or DNS error.",
+			"member, or cannot connect because of a TLS, authentication, or DNS error.",
 		"member_id", "member",
 	)
 	clusterVotersHealthy = gauge(
@@ -57,7 +57,7 @@ var (
 	)
 	clusterFailureTolerance = gauge(
 		"cluster_failure_tolerance",
-		"Number of voters that can fail before the quorum is lost (healthy voters minus the quorum size). "+
+		"Number of voters that can fail before quorum is lost (healthy voters minus the quorum size). "+
 			"Absent if this exporter cannot check every voter.",
 	)
 	clusterHasLeader = gauge(
@@ -67,12 +67,12 @@ var (
 	clusterViews = gauge(
 		"cluster_views",
 		"Number of distinct values that the responding voters report for the property in the \"of\" label "+
-			"(membership, leader or cluster_id). A value above 1 means that the voters disagree.",
+			"(membership, leader, or cluster_id). A value above 1 means that the voters disagree.",
 		"of",
 	)
 	endpointView = gauge(
 		"endpoint_view",
-		"Checksum of the value that a voter reports for the property in the \"of\" label (membership, leader or "+
+		"Checksum of the value that a voter reports for the property in the \"of\" label (membership, leader, or "+
 			"cluster_id). Voters that agree have the same checksum.",
 		"url", "of",
 	)
@@ -89,7 +89,7 @@ var (
 func membersCollector() Spec {
 	return Spec{
 		Name:    "members",
-		Help:    "Membership, quorum and agreement between voters, from serializable Cluster.MemberList requests.",
+		Help:    "Membership, quorum, and agreement between voters, from serializable Cluster.MemberList requests.",
 		Default: true,
 		Metrics: []*metric.Definition{
 			clusterMembers,

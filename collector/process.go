@@ -29,7 +29,7 @@ var (
 	LastScrape = gauge(
 		"exporter_last_scrape_timestamp_seconds",
 		"Unix time of the last scrape by Prometheus, or 0 if there has been none since startup. Only requests "+
-			"to /metrics, /probe or /native with the X-Prometheus-Scrape-Timeout-Seconds header are counted.",
+			"to /metrics, /probe, or /native with the X-Prometheus-Scrape-Timeout-Seconds header are counted.",
 	)
 )
 

@@ -76,8 +76,8 @@ var (
 	)
 	endpointFailure = gauge(
 		"endpoint_failure",
-		"Reason why the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
-			"defragmenting, tls, auth, dns, not_etcd (the server is kine) or "+
+		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
+			"defragmenting, tls, auth, dns, not_etcd (the server is kine), or "+
 			"other.",
 		"url", "reason",
 	)

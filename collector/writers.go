@@ -17,7 +17,7 @@ var (
 	keyspaceWritesPerSecond = gauge(
 		"keyspace_writes_per_second",
 		"Writes per second during the last sample, for the 20 most active combinations of writer and resource. "+
-			"The writer label is a field manager, a lease holder, an event reporter or \"(unknown: REASON)\".",
+			"The writer label is a field manager, a lease holder, an event reporter, or \"(unknown: REASON)\".",
 		"writer", "resource",
 	)
 	keyspaceWritesTimestamp = gauge(

@@ -124,7 +124,7 @@ func (f *flags) addExporterFlags() {
 	f.flag("scrape.timeout-offset", "Offset to subtract from the timeout sent by Prometheus.").
 		Default("250ms").SetValue(cli.Duration("--scrape.timeout-offset", &f.options.TimeoutOffset))
 
-	f.flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error.").
+	f.flag("log.level", "Only log messages with the given severity or above: debug, info, warn, or error.").
 		Default("info").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
 	f.flag("log.format", "Output format of log messages: logfmt or json.").
 		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))

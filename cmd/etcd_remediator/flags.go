@@ -112,7 +112,7 @@ func (f *flags) addGlobalFlags() {
 			"the ETCDCTL_* environment variables, or the files of a kubeadm, k3s or RKE2 node.").
 		PlaceHolder("FILE").IsSetByUser(&f.configFileSet).StringVar(&f.options.ConfigFile)
 	f.app.Flag("log.level",
-		"Only log messages with the given severity or above: debug, info, warn or error. "+
+		"Only log messages with the given severity or above: debug, info, warn, or error. "+
 			"(default: info for serve, warn for other commands)").
 		PlaceHolder("LEVEL").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
 	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
@@ -133,7 +133,7 @@ func (f *flags) addServeFlags() {
 
 // addManualFlags declares the ACTION argument and the flags for the plan or run command.
 func (f *flags) addManualFlags(c *kingpin.CmdClause) {
-	c.Arg("ACTION", "One of defrag, compact, prune_events, disarm, snapshot or recover_space.").
+	c.Arg("ACTION", "One of defrag, compact, prune_events, disarm, snapshot, or recover_space.").
 		Required().SetValue(cli.Enum("ACTION", &f.request.Action, config.Actions...))
 	c.Flag("cluster", "Name of the cluster. Required if more than one is configured.").
 		PlaceHolder("NAME").StringVar(&f.request.Cluster)

@@ -110,7 +110,7 @@ func findDefaultRoot(ctx context.Context, api API, boundsOf func(root string) []
 		for i := range len(bounds) - 1 {
 			n, _, err := s.query(ctx, bounds[i], bounds[i+1], 0)
 			if err != nil {
-				return "", fmt.Errorf("search for keys below %q: %w", root, err)
+				return "", fmt.Errorf("search for keys under %q: %w", root, err)
 			}
 			if n > 0 {
 				return root, nil

@@ -89,7 +89,7 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	}
 	if err != nil {
 		cost := Result{Requests: s.requests, RequestTime: s.requestTime}
-		return cost, fmt.Errorf("count keys below %q: %w", s.prefix, err)
+		return cost, fmt.Errorf("count keys under %q: %w", s.prefix, err)
 	}
 
 	c.parts = s.parts

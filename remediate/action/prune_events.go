@@ -114,7 +114,7 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 		return phase, "", err
 	}
 	if count == 0 {
-		return phase, "there are no keys below " + prefix, nil
+		return phase, "there are no keys under " + prefix, nil
 	}
 
 	// An alert is only a hint, so confirm that the events are numerous or large enough to be a problem.
@@ -152,7 +152,7 @@ func checkPruneThresholds(
 	if reachesQuotaShare {
 		return "", nil
 	}
-	return fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
+	return fmt.Sprintf("the %d keys under %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
 		count, prefix, display.Size(size), policy.MinKeys, policy.MinQuotaShare), nil
 }
 
@@ -167,7 +167,7 @@ func newPrunePhase(c *remediate.RunContext, prefix string, count int64) remediat
 		phase.OlderThan = policy.OlderThan
 	}
 
-	phase.Description = fmt.Sprintf("delete at most %d events %s below %s", phase.MaxKeys, describeAge(phase), prefix)
+	phase.Description = fmt.Sprintf("delete at most %d events %s under %s", phase.MaxKeys, describeAge(phase), prefix)
 	if c.Outage {
 		phase.Description += fmt.Sprintf(", oldest first, down to %g%% of the quota", 100*pruneTargetRatio)
 	}
@@ -353,7 +353,7 @@ func explainShortfall(
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
 		guard = refusedValues
-		reason = fmt.Sprintf("About %s of values below %s are never deleted because they are too large to decode "+
+		reason = fmt.Sprintf("About %s of values under %s are never deleted because they are too large to decode "+
 			"or are not events that match their keys. "+
 			"Inspect them with `etcdctl get --limit=3 --prefix %s`",
 			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellQuote(phase.Prefix))
@@ -493,17 +493,17 @@ func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) err
 		return err
 	}
 	if encrypted := b.classes[events.Encrypted]; encrypted > 0 {
-		return refuse(refusedValues, 0, "%d values below %s are encrypted at rest; %s",
+		return refuse(refusedValues, 0, "%d values under %s are encrypted at rest; %s",
 			encrypted, phase.Prefix, events.EncryptedHelp)
 	}
 
-	c.Run.Reason = fmt.Sprintf("no key below %s is known to be an event %s", phase.Prefix, describeAge(phase))
+	c.Run.Reason = fmt.Sprintf("no key under %s is known to be an event %s", phase.Prefix, describeAge(phase))
 	return nil
 }
 
 // step returns the step that deletes the batch through member m.
 func (b *batch) step(m etcd.MemberState, phase remediate.Phase) *remediate.Step {
-	s := remediate.MemberStep(remediate.StepPrune, m, "delete %d events %s below %s",
+	s := remediate.MemberStep(remediate.StepPrune, m, "delete %d events %s under %s",
 		len(b.keys), describeAge(phase), phase.Prefix)
 	s.BeforeBytes = 0
 	s.Keys = int64(len(b.keys))

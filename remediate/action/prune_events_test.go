@@ -76,7 +76,7 @@ func TestPrune(t *testing.T) {
 
 		run := f.plan(t, policy(config.ActionPruneEvents))
 		wantOutcome(t, run, remediate.Planned, "1 step")
-		const wantReason = `delete 1500 events older than 30m0s below /registry/events/, ` +
+		const wantReason = `delete 1500 events older than 30m0s under /registry/events/, ` +
 			`500 of them "BackOff" by "kubelet" in namespace "ns-0"`
 		if s := run.Steps[0]; s.Keys != 1500 || s.Reason != wantReason {
 			t.Errorf("planned %d keys: %s", s.Keys, s.Reason)
@@ -97,7 +97,7 @@ func TestPrune(t *testing.T) {
 		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Refused, "encrypted at rest")
 		delete(f.keys, encryptedKey)
 		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.NothingToDo,
-			"no key below /registry/events/ is known to be an event older than 30m")
+			"no key under /registry/events/ is known to be an event older than 30m")
 	})
 }
 
@@ -180,7 +180,7 @@ func TestPruneRefuses(t *testing.T) {
 		"keep: the revision decreased": func(f *fakeCluster) {
 			f.samples = []sample{{at: time.Time{}, revision: 9999}}
 		},
-		"values: 30 values below": (*fakeCluster).encrypt,
+		"values: 30 values under": (*fakeCluster).encrypt,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFakeCluster()

@@ -263,7 +263,7 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	case pruned > 0:
 		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
 	case planned:
-		return fmt.Sprintf("Deleting the events below %s is not expected to end the alarm, so none were deleted.",
+		return fmt.Sprintf("Deleting the events under %s is not expected to end the alarm, so none were deleted.",
 			phase.Prefix)
 	case c.Policy.PruneEvents == nil && mayHaveEvents:
 		return "Nothing was deleted. " +

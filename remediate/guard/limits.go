@@ -58,7 +58,7 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 		return nil
 	case leader == "":
 		return remediate.RefuseFor(shortRetryDelay,
-			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
+			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write under election.prefix")
 	}
 
 	// Measure the elected replica's idle time from the alert, the start of the outage, or the last sign of

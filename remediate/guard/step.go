@@ -257,7 +257,7 @@ func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.
 			return nil
 		}
 	}
-	return remediate.Refuse("the values below %s are encrypted at rest; %s", prefix, events.EncryptedHelp)
+	return remediate.Refuse("the values under %s are encrypted at rest; %s", prefix, events.EncryptedHelp)
 }
 
 // checkRecentSnapshot refuses to delete keys without a recent verified snapshot.

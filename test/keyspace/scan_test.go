@@ -91,14 +91,14 @@ func compare(t *testing.T, client *clientv3.Client, api keyspace.API, c *keyspac
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("counted %d keys below %s with %d requests in %s", r.Keys, prefix, r.Requests, r.RequestTime)
+	t.Logf("counted %d keys under %s with %d requests in %s", r.Keys, prefix, r.Requests, r.RequestTime)
 
 	got := map[string]int64{"": r.Leaf}
 	for _, g := range r.Groups {
 		got[string(g.Name)] = g.Keys
 	}
 	if !maps.Equal(got, want) || r.Keys != listing.Count || r.Other != 0 {
-		t.Errorf("%d keys, %d others and %v below %s, want %d and %v",
+		t.Errorf("%d keys, %d others and %v under %s, want %d and %v",
 			r.Keys, r.Other, got, prefix, listing.Count, want)
 	}
 }

@@ -35,7 +35,7 @@ func TestPlanListsDeletes(t *testing.T) {
 	check()
 
 	expectContains(t, printed,
-		fmt.Sprintf("delete at most %d events of any age below %s", c.count(eventsPrefix), eventsPrefix))
+		fmt.Sprintf("delete at most %d events of any age under %s", c.count(eventsPrefix), eventsPrefix))
 	for _, phase := range planned.Plan.Phases {
 		expectContains(t, printed, phase.Description)
 	}

@@ -396,7 +396,7 @@ func TestEventsOfAnotherAPIServer(t *testing.T) {
 	keys := c.count("/")
 
 	_, run := c.run("run", "recover_space", "--yes")
-	expectContains(t, run.Reason, "below /registry/events/ is not expected to end the alarm",
+	expectContains(t, run.Reason, "under /registry/events/ is not expected to end the alarm",
 		"--events-prefix=/tenants/b/registry/events/")
 	c.expectCount("/", keys)
 

@@ -13,7 +13,7 @@ var (
 	Runs = counter(
 		"runs_total",
 		"Total number of finished runs. The outcome label is succeeded, failed, refused (by a guard), planned "+
-			"(a dry run), nothing_to_do, interrupted (the remediator stopped), awaiting_approval or expired (not "+
+			"(a dry run), nothing_to_do, interrupted (the remediator stopped), awaiting_approval, or expired (not "+
 			"approved in time). The policy label is empty for manual runs without a policy.",
 		"cluster", "policy", "action", "outcome",
 	)
@@ -104,7 +104,7 @@ var (
 	Mode = gauge(
 		"mode",
 		"1 for the mode that the --mode flag selects, and 0 for the other modes. The mode label is plan, "+
-			"approve or enforce.",
+			"approve, or enforce.",
 		"mode",
 	)
 	QueueLength = gauge(

@@ -87,7 +87,7 @@ func newFlags(stdout, stderr io.Writer) *flags {
 
 	f.addDrillFlags()
 	f.addAPIServerFlags()
-	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error.").
+	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn, or error.").
 		Default("info").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
 	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
 		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))

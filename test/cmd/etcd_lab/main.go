@@ -53,8 +53,8 @@ func parseFlags(args []string) *flags {
 		PlaceHolder(lab.DefaultVersion).StringVar(&f.options.Version)
 	app.Flag("tls", "Use mutual TLS on client and peer ports.").BoolVar(&f.tls)
 
-	app.Flag("keys", "Number of keys below /registry/, excluding events.").PlaceHolder("2000").IntVar(&f.load.Keys)
-	app.Flag("events", "Number of keys below /registry/events/.").PlaceHolder("5000").IntVar(&f.load.Events)
+	app.Flag("keys", "Number of keys under /registry/, excluding events.").PlaceHolder("2000").IntVar(&f.load.Keys)
+	app.Flag("events", "Number of keys under /registry/events/.").PlaceHolder("5000").IntVar(&f.load.Events)
 
 	app.Flag("base-port", "Member i listens for clients on this port plus 10*i, and for peers on the next port. 0 selects free ports.").
 		PlaceHolder("0").IntVar(&f.options.BasePort)
