@@ -171,8 +171,9 @@ type Policy struct {
 	AcceptUnknownDisk bool `yaml:"accept_unknown_disk"`
 	// PromQL expressions to evaluate before a run. The run is refused unless every expression returns a result.
 	RequireQueries []string `yaml:"require_queries"`
-	// Maximum age of the newest verified snapshot. A run is refused if there is no such snapshot or if it is older.
-	// Set this to `off` to skip the check. Required if the policy deletes events.
+	// Maximum age of the newest verified snapshot before events are deleted. If no snapshot is recent enough, the
+	// run takes one first, or refuses to delete events if none of the stores in `backups` is a directory. Set this to
+	// `off` to skip the check. Required if the policy deletes events.
 	RequireSnapshot time.Duration `yaml:"require_snapshot"`
 	// Fraction of the quota at which `recover_space` starts freeing space, even though etcd has not yet raised the
 	// NOSPACE alarm. Such a run follows the rules for regular maintenance.
@@ -237,10 +238,10 @@ type PruneEvents struct {
 	// Maximum number of events to delete per run, or per NOSPACE alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
 	// Minimum number of events required for an alert to trigger deletion. Reaching either this threshold or
-	// `min_quota_share` is enough. Neither threshold applies while the NOSPACE alarm is active.
+	// `min_quota_share` is enough. Neither threshold applies to a NOSPACE recovery.
 	MinKeys int `yaml:"min_keys" default:"10000" zero:"any"`
 	// Minimum fraction of the quota that events must be estimated to use for an alert to trigger deletion. Reaching
-	// either this threshold or `min_keys` is enough. Neither threshold applies while the NOSPACE alarm is active.
+	// either this threshold or `min_keys` is enough. Neither threshold applies to a NOSPACE recovery.
 	MinQuotaShare float64 `yaml:"min_quota_share" default:"0.1" zero:"any"`
 	// Maximum number of events to delete per second. The rate is reduced while etcd is slow. If this is not set,
 	// NOSPACE recoveries are not rate-limited.
