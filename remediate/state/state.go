@@ -275,9 +275,13 @@ func (s *State) Err() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	if s.openErr != nil || s.inMemory {
+	if s.inMemory {
+		return nil
+	}
+	if s.openErr != nil {
 		return s.openErr
 	}
+
 	if _, err := os.Stat(s.path(damagedName)); err == nil {
 		return fmt.Errorf("the state file was damaged, and earlier runs are unknown; remove %s to start over",
 			s.path(damagedName))

@@ -17,7 +17,7 @@ import (
 )
 
 // BenchmarkMoveLeader measures the impact on clients while the leader is defragmented. Each iteration
-// defragments the leader once in place and once after transferring leadership.
+// defragments the leader once without and once after transferring leadership.
 func BenchmarkMoveLeader(b *testing.B) {
 	for _, version := range []string{"3.5.35", "3.6.16", "3.7.3"} {
 		b.Run(version, func(b *testing.B) {
@@ -37,7 +37,7 @@ func BenchmarkMoveLeader(b *testing.B) {
 				moved.run(b, l)
 			}
 
-			b.Logf("in place: %s", stayed)
+			b.Logf("not moved: %s", stayed)
 			b.Logf("moved first: %s", moved)
 			reportLoad(b)
 		})

@@ -196,13 +196,13 @@ func (s *setup) addAlertmanagerConfig(namespace string, spec mapping) {
 	config := s.translate(spec)
 	route := field[mapping](config, "route")
 
-	for _, each := range append(field[[]any](route, "routes"), route) {
+	for _, r := range append(field[[]any](route, "routes"), route) {
 		matchers := []string{"namespace=" + namespace}
-		for _, item := range field[[]any](each, "matchers") {
+		for _, item := range field[[]any](r, "matchers") {
 			matcher := field[mapping](item)
 			matchers = append(matchers, fmt.Sprintf("%s%s%q", matcher["name"], matcher["match_type"], matcher["value"]))
 		}
-		field[mapping](each)["matchers"] = matchers
+		field[mapping](r)["matchers"] = matchers
 	}
 	route["continue"] = true
 

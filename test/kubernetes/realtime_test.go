@@ -40,9 +40,9 @@ func TestSetupsInRealTime(t *testing.T) {
 		}
 		return nil
 	})
-	for _, each := range s.setups {
-		if alerts := each.received()["EtcdMemberDown"]; len(alerts) > 1 {
-			t.Errorf("%s: losing one member caused several alerts: %v", each.name, alerts)
+	for _, st := range s.setups {
+		if alerts := st.received()["EtcdMemberDown"]; len(alerts) > 1 {
+			t.Errorf("%s: losing one member caused several alerts: %v", st.name, alerts)
 		}
 	}
 

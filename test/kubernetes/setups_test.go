@@ -164,32 +164,35 @@ func markdownFiles() (files []string, err error) {
 // timers, hold is divided by the site's scale.
 func (s *site) await(what string, hold time.Duration, check func(*setup) error) {
 	s.t.Helper()
+
+	const settleTimeout = 20 * time.Minute // how long check may take to start succeeding
 	start := time.Now()
-	deadline := start.Add(s.scaled(hold+20*time.Minute) + time.Minute)
+	deadline := start.Add(s.scaled(hold+settleTimeout) + time.Minute)
 	ticker := time.NewTicker(s.interval() / 2)
 	defer ticker.Stop()
 
-	// For each setup that is not done yet, since holds the time of its last failed check.
-	since := map[*setup]time.Time{}
-	for _, each := range s.setups {
-		since[each] = start
+	// pending maps each unfinished setup to the time of its last failed check.
+	pending := map[*setup]time.Time{}
+	for _, st := range s.setups {
+		pending[st] = start
 	}
 
 	failures := map[string]error{}
-	for ; len(since) > 0; <-ticker.C {
-		for each := range since {
-			if err := check(each); err != nil {
-				since[each] = time.Now()
-				failures[each.name] = fmt.Errorf("%s: %w", each.name, err)
-			} else if time.Since(since[each]) >= s.scaled(hold) {
-				delete(since, each)
-				delete(failures, each.name)
+	for len(pending) > 0 {
+		for st, lastFailure := range pending {
+			if err := check(st); err != nil {
+				pending[st] = time.Now()
+				failures[st.name] = fmt.Errorf("%s: %w", st.name, err)
+			} else if time.Since(lastFailure) >= s.scaled(hold) {
+				delete(pending, st)
+				delete(failures, st.name)
 			}
 		}
 
 		if time.Now().After(deadline) {
 			s.t.Fatalf("waiting until %s:\n%v", what, errors.Join(slices.Collect(maps.Values(failures))...))
 		}
+		<-ticker.C
 	}
 	s.t.Logf("%s: after %s", what, time.Since(start).Round(time.Second))
 }
@@ -217,9 +220,9 @@ func (s *site) awaitQuiet(hold time.Duration) {
 		return s.prometheus.checkSeriesCount(s.t, unexpected, 0)
 	})
 
-	for _, each := range s.setups {
-		if received := each.received(); len(received) > 0 {
-			s.t.Errorf("%s: operators were notified about a healthy cluster: %v", each.name, received)
+	for _, st := range s.setups {
+		if received := st.received(); len(received) > 0 {
+			s.t.Errorf("%s: operators were notified about a healthy cluster: %v", st.name, received)
 		}
 	}
 }
@@ -268,14 +271,14 @@ func repeat(ctx context.Context, interval time.Duration, call func()) {
 func (s *site) checkNotifications() {
 	s.await("all rules have run, and none has failed", 0, (*setup).checkRules)
 
-	for _, each := range s.setups {
-		s.t.Run(each.name, func(t *testing.T) {
-			each.checkNoDuplicates(t)
+	for _, st := range s.setups {
+		s.t.Run(st.name, func(t *testing.T) {
+			st.checkNoDuplicates(t)
 
 			const unknownCluster = `etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`
-			must(t, each.prometheus.checkSeriesCount(t, "max_over_time("+unknownCluster+"[2h]) > 0", 0))
-			if each.unknownEtcd {
-				must(t, each.prometheus.checkSeriesCount(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
+			must(t, st.prometheus.checkSeriesCount(t, "max_over_time("+unknownCluster+"[2h]) > 0", 0))
+			if st.unknownEtcd {
+				must(t, st.prometheus.checkSeriesCount(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
 			}
 		})
 	}
