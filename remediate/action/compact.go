@@ -46,7 +46,8 @@ func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.
 		return nil, err
 	}
 	if revision <= compacted {
-		c.Run.Reason = fmt.Sprintf("all revisions after %d are kept for %s", compacted, phase.Keep)
+		c.Run.Reason = fmt.Sprintf("nothing to compact: no revision after %d is known to be older than %s",
+			compacted, phase.Keep)
 		return nil, nil
 	}
 
@@ -92,7 +93,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 
 	if newest := c.Observation.Revision(); revision > newest {
 		return 0, refuse(refusedKeep, shortRetryDelay,
-			"the revision decreased from %d to %d because the cluster was restored", revision, newest)
+			"the revision decreased from %d to %d; the cluster may have been restored", revision, newest)
 	}
 	return revision, nil
 }
@@ -186,7 +187,7 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 		current, _ := c.Observation.Member(m.ID)
 		restarted := current.Process.Started.Sub(m.Process.Started) > time.Second // start times are imprecise
 		if !current.Up() || restarted {
-			return fmt.Errorf("%s stopped responding during the compaction: %w", m.DisplayName(), err)
+			return fmt.Errorf("%s stopped responding or restarted during the compaction: %w", m.DisplayName(), err)
 		}
 
 		c.Progress("%s is still compacting after %s", m.DisplayName(), display.Duration(c.Now().Sub(s.StartedAt)))

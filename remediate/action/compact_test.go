@@ -38,7 +38,7 @@ func TestCompact(t *testing.T) {
 				run := f.run(t, policy(config.ActionCompact))
 				if test.want == 0 {
 					wantOutcome(t, run, remediate.NothingToDo,
-						fmt.Sprintf("all revisions after %d are kept", test.compacted))
+						fmt.Sprintf("no revision after %d is known to be older", test.compacted))
 					wantCalls(t, f)
 					return
 				}

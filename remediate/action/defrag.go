@@ -46,7 +46,7 @@ func defragSkipReason(m etcd.MemberState, limits config.Defrag) string {
 	case !m.Up():
 		return ""
 	case m.Reclaimable() == 0 || m.Reclaimable() < int64(limits.MinReclaimable):
-		return fmt.Sprintf("%s, less than min_reclaimable %s (--min-reclaimable)",
+		return fmt.Sprintf("%s, not more than min_reclaimable %s (--min-reclaimable)",
 			describeReclaimable(m), limits.MinReclaimable)
 	case m.Fragmentation() < limits.MinFragmentation:
 		return fmt.Sprintf("%s, less than min_fragmentation %g (--min-fragmentation)",
@@ -79,7 +79,7 @@ func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.
 		phase.Description += ", one at a time, the leader last"
 	}
 	if phase.MoveLeader {
-		phase.Description += "; the leader transfers leadership first"
+		phase.Description += "; a leader transfers leadership before its turn"
 	}
 	return phase
 }

@@ -53,7 +53,7 @@ func TestDefrag(t *testing.T) {
 
 		// A second run finds nothing to reclaim.
 		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.NothingToDo,
-			"m1: 0 B of 100 MiB reclaimable, less than min_reclaimable 100MiB (--min-reclaimable); m2: ")
+			"m1: 0 B of 100 MiB reclaimable, not more than min_reclaimable 100MiB (--min-reclaimable); m2: ")
 	})
 }
 
@@ -69,7 +69,7 @@ func TestDefragSkips(t *testing.T) {
 				m.Status.DBSize = 163 * mib
 				m.Status.DBInUse = 151 * mib
 			},
-			reason: "m2: 12 MiB of 163 MiB reclaimable, less than min_reclaimable 100MiB",
+			reason: "m2: 12 MiB of 163 MiB reclaimable, not more than min_reclaimable 100MiB",
 		},
 		"little fragmentation": {
 			edit:   func(m *etcd.MemberState) { m.Status.DBInUse = 700 * mib },

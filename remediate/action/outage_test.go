@@ -69,7 +69,7 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 		wantOutcome(t, f.run(t, p), remediate.Failed, "test error")
 
 		p.PruneEvents.MaxKeys = 110
-		wantOutcome(t, f.run(t, p), remediate.Refused, "it allows 10 more events during this alarm")
+		wantOutcome(t, f.run(t, p), remediate.Refused, "it allows deleting 10 more events during this alarm")
 
 		// The cluster was writable in between, so this counts as a new alarm.
 		f.writable = time.Now().Add(time.Second)

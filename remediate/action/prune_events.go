@@ -337,8 +337,8 @@ func explainShortfall(
 	switch {
 	case endsAlarm(survey.SizeWithout(events.Deletable)):
 		guard = refusedMaxKeys
-		reason = fmt.Sprintf("max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. "+
-			"Raise max_keys, or run `etcd_remediator run recover_space` with a higher --max-keys",
+		reason = fmt.Sprintf("max_keys prolongs the outage: it allows deleting %d more events during this alarm, "+
+			"which is not enough. Raise max_keys, or run `etcd_remediator run recover_space` with a higher --max-keys",
 			keysLeft)
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
@@ -430,7 +430,8 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 	tolerated := max(before/20, 10)
 	if deleted := before - now; deleted > tolerated {
 		return refuse(remediate.RefusedPlan, 0,
-			"%d other keys were deleted after the compaction, so deleting events may be unnecessary; the recovery has to start again",
+			"%d keys other than events were deleted after the compaction, so deleting events may be unnecessary; "+
+				"the recovery has to start again",
 			deleted)
 	}
 	return nil
@@ -440,7 +441,7 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 func refuseIfCompacted(err error) error {
 	if errors.Is(err, etcd.ErrCompacted) {
 		return refuse(remediate.RefusedPlan, 0,
-			"another client has compacted the cluster, so the sizes are out of date; the recovery has to start again")
+			"etcd or another client has compacted the cluster, so the sizes are out of date; the recovery has to start again")
 	}
 	return err
 }
@@ -516,7 +517,8 @@ func (b *batch) step(m etcd.MemberState, phase remediate.Phase) *remediate.Step 
 		s.Reason += "; more may follow"
 	}
 	if b.notEventExample != "" {
-		s.Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", b.classes[events.NotEvent], b.notEventExample)
+		s.Warning = fmt.Sprintf("kept keys that are not recognized as events: %d, such as %s",
+			b.classes[events.NotEvent], b.notEventExample)
 	}
 	return s
 }

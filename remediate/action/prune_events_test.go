@@ -83,7 +83,7 @@ func TestPrune(t *testing.T) {
 		}
 
 		run = f.run(t, policy(config.ActionPruneEvents))
-		wantOutcome(t, run, remediate.Succeeded, "1 step done; kept keys that are not events: 2, such as "+secretKey)
+		wantOutcome(t, run, remediate.Succeeded, "1 step done; kept keys that are not recognized as events: 2, such as "+secretKey)
 		wantKeys(t, f, keptKeys...)
 		if run.Pruned() != 1500 || run.Steps[0].Revision != f.revision {
 			t.Errorf("pruned %d keys up to revision %d of %d", run.Pruned(), run.Steps[0].Revision, f.revision)

@@ -132,7 +132,7 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 	plan.Add(remediate.Phase{
 		Action: remediate.StepSnapshot,
 		Description: fmt.Sprintf("write a rescue snapshot of the member with the newest data and verify it, "+
-			"then delete rescue snapshots other than the newest %d and the first of the outage", rescuesToKeep),
+			"then delete old rescue snapshots, keeping at least the newest %d and the first of the outage", rescuesToKeep),
 	})
 	return plan
 }
@@ -151,7 +151,7 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 	case len(survivors) == 0 && len(failed) > 0:
 		return nil, errors.New(failed[0].Error)
 	case len(survivors) == 0:
-		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has regained its quorum; plan again")
+		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has regained its quorum or stopped responding; plan again")
 	}
 
 	// After a failure, do not write a duplicate of data that has already been rescued.
@@ -163,8 +163,8 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 	}
 
 	file := newRescueFile(c, m)
-	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s",
-		display.Size(m.Status.DBSize), m.DisplayName(), file.path)
+	s := remediate.MemberStep(remediate.StepSnapshot, m, "write a snapshot of %s (%s) to %s",
+		m.DisplayName(), display.Size(m.Status.DBSize), file.path)
 	s.Detail = rescueSource{member: m, file: file}
 	return []*remediate.Step{s}, nil
 }
@@ -195,7 +195,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 		return fmt.Errorf("cannot log in at %s: %s", m.URL, remediate.LoginNeedsQuorum)
 	}
 	if err != nil {
-		return fmt.Errorf("snapshot of %s: %w", m.DisplayName(), err)
+		return fmt.Errorf("take a snapshot of %s: %w", m.DisplayName(), err)
 	}
 
 	if err := renameDurably(partial.Name(), name); err != nil {

@@ -147,7 +147,7 @@ func TestRescueTriesNextSurvivor(t *testing.T) {
 		f.members[0].List = &etcd.MemberList{Members: []etcd.Member{f.members[0].Member}}
 
 		wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded,
-			"another member may have newer data: snapshot of m1: the member has sent nothing for 15s")
+			"another member may have newer data: take a snapshot of m1: the member has sent nothing for 15s")
 		wantCalls(t, f, "snapshot http://m1", "snapshot http://m2")
 		wantRescues(t, c, rescueName)
 	})

@@ -48,7 +48,7 @@ func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Ph
 		return []remediate.Phase{prune}
 	}
 
-	description := fmt.Sprintf("write a snapshot to %s, unless a verified one is younger than %s (require_snapshot)",
+	description := fmt.Sprintf("write a snapshot to %s, unless there is a verified one from the last %s (require_snapshot)",
 		store.Config.Directory(), c.Policy.RequireSnapshot)
 	return []remediate.Phase{{Action: remediate.StepSnapshot, Description: description}, prune}
 }
@@ -88,8 +88,8 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, refuse(remediate.RefusedPlan, time.Second, "%s already exists", file)
 	}
 
-	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s",
-		display.Size(m.Status.DBSize), m.DisplayName(), file)
+	s := remediate.MemberStep(remediate.StepSnapshot, m, "write a snapshot of %s (%s) to %s",
+		m.DisplayName(), display.Size(m.Status.DBSize), file)
 	s.Detail = file
 	return []*remediate.Step{s}, nil
 }
@@ -125,7 +125,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 
 	contents, err := writeSnapshot(ctx, c, s, m, partial)
 	if err != nil {
-		return fmt.Errorf("snapshot of %s: %w", m.DisplayName(), err)
+		return fmt.Errorf("take a snapshot of %s: %w", m.DisplayName(), err)
 	}
 	if _, err := os.Lstat(name); err == nil {
 		return fmt.Errorf("%s already exists", name)
@@ -265,8 +265,8 @@ func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 	}
 
 	if last := lastBeforeDataLoss(older, s); last != nil {
-		s.Warning = fmt.Sprintf("kept all older snapshots because the cluster was restored or lost data after %s was taken; "+
-			"check that file, then move or delete it",
+		s.Warning = fmt.Sprintf("kept all older snapshots because the cluster was restored or lost most of its keys "+
+			"after %s was taken; check that file, then move or delete it",
 			last.File)
 		return nil
 	}

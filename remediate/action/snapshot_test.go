@@ -144,7 +144,7 @@ func TestSnapshotErrors(t *testing.T) {
 			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.revision = 85 },
 			outcome: remediate.Failed,
 		},
-		"snapshot of m2: test error": {
+		"take a snapshot of m2: test error": {
 			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.fail["snapshot"] = errTest },
 			outcome: remediate.Failed,
 		},

@@ -86,7 +86,8 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 			return nil
 		case waited > timeout:
 			return refuse(refusedKeep, shortRetryDelay,
-				"the age of revision %d is unknown: members were restarted or restored during the wait",
+				"the age of revision %d is still unknown after the wait; the cluster may have been restarted or restored, "+
+					"or the clock may have jumped",
 				s.Revision)
 		}
 

@@ -146,7 +146,7 @@ func TestRestored(t *testing.T) {
 	// After another restore, the cluster has fewer revisions than the newest snapshot.
 	must(t, c.Restore(t.Context(), old))
 	run := c.expectSuccess("snapshot")
-	if len(run.Steps[0].Removed) > 0 || !strings.Contains(run.Reason, "was restored or lost data after "+good) {
+	if len(run.Steps[0].Removed) > 0 || !strings.Contains(run.Reason, "was restored or lost most of its keys after "+good) {
 		t.Errorf("removed %q: %s", run.Steps[0].Removed, run.Reason)
 	}
 }
