@@ -27,13 +27,13 @@ const (
 
 // clusterLookupHelp is appended to the help text of the status, top, and report commands.
 const clusterLookupHelp = "\n\nThe cluster is taken from the first of these that is available: --config.file, " +
-	"the --etcd.* flags, the ETCDCTL_* environment variables, or the kubeadm, k3s or RKE2 files on this host. " +
+	"the --etcd.* flags, the ETCDCTL_* environment variables, or the kubeadm, k3s, or RKE2 files on this host. " +
 	"Without a configuration file, the other members are discovered automatically. " +
 	"See etcd_exporter --help for these flags and for --backup.path."
 
-const statusHelp = "Show a cluster's members, sizes, alarms, certificates, largest key groups and backups, " +
+const statusHelp = "Show a cluster's members, sizes, alarms, certificates, largest key groups, and backups, " +
 	"and suggest a next step for each problem.\n\n" +
-	"The exit status is 0 for healthy, 1 for warning, 2 for critical and 3 for unknown. " +
+	"The exit status is 0 for healthy, 1 for warning, 2 for critical, and 3 for unknown. " +
 	"Unknown means that no problem was found but a check could not run, or that the flags or configuration are invalid."
 
 const clusterFlagHelp = "Name of the cluster. Required if --config.file lists more than one."
@@ -68,7 +68,7 @@ func (f *flags) addCommands() {
 		"(default: off)").BoolVar(&f.contents)
 
 	top := f.app.Command(topCommand,
-		"Show which keys are written most often, by resource, namespace, key and event."+clusterLookupHelp)
+		"Show which keys are written most often, by resource, namespace, key, and event."+clusterLookupHelp)
 	top.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
 	top.Flag("for", "How long to watch. The watch stops early after receiving 1 GiB.").
 		Default("30s").SetValue(cli.Duration("--for", &f.top.For))

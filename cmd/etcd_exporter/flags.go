@@ -224,7 +224,7 @@ func (f *flags) validate() error {
 
 	switch {
 	case f.isSet("config.file") && o.ConfigFile == "":
-		return errors.New("--config.file is empty")
+		return errors.New("--config.file requires a path")
 	case o.ConfigFile != "" && len(conflicting) > 0:
 		return fmt.Errorf("--config.file cannot be used with %s: move these settings to the configuration file",
 			strings.Join(conflicting, ", "))

@@ -16,7 +16,7 @@ import (
 
 const installationCommand = "check-installation"
 
-const installationHelp = "Check that the exporters, remediators and alerting rules work together, " +
+const installationHelp = "Check that the exporters, remediators, and alerting rules work together, " +
 	"and list what is not being monitored. helm test runs this command.\n\n" +
 	"The exit status is 1 if any check fails."
 
@@ -33,7 +33,7 @@ func (f *flags) addInstallationCommand() {
 	c.Flag("exporter", "URL of the Service for a cluster's exporters or for one shard of a fleet. "+
 		"Every address that the host name resolves to is checked. Repeatable. (default: none)").
 		PlaceHolder("URL").SetValue(repeatable{httpURL("--exporter", addExporter)})
-	c.Flag("exporter.credentials", "Directory containing the files ca.crt, username and password "+
+	c.Flag("exporter.credentials", "Directory containing the files ca.crt, username, and password "+
 		"for connecting to the exporters. Each file is optional. (default: none)").
 		PlaceHolder("DIR").StringVar(&o.Credentials)
 	c.Flag("metrics-only", "Expect the cluster's exporters to forward etcd's own metrics without running any collectors. "+

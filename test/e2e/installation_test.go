@@ -164,7 +164,7 @@ func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
 	flags := []string{"--metrics-only", "--exporter=" + forwarder.URL, "--exporter=" + shard.URL}
 	awaitInstallation(t, flags, 0,
 		"ok etcd metrics",
-		"not watched cluster alarms by member, keys, backups",
+		"not watched cluster per-member alarms, keys, backups",
 		"ok fleet the shard has no clusters",
 	)
 

@@ -97,7 +97,7 @@ func TestStatus(t *testing.T) {
 		"(?s)follower.*follower",
 		"leader",
 		"Alarms +none",
-		"next expiry",
+		"first expiry",
 		`monday.db\s+\(.*\)\s+is\s+valid`,
 		"300 under /registry/: events 200",
 		"% pods",

@@ -344,9 +344,9 @@ func (in *inspection) incompleteChecks() []Diagnosis {
 	// If all endpoints are down, Diagnose has already explained why members and keys were not checked.
 	if in.AnyUp() {
 		found.addUnknown("Not all members could be checked",
-			"Configure exactly one endpoint per member, or enable discovery.",
+			"Configure exactly one endpoint per member, enable discovery, or raise --timeout.",
 			in.memberCheckFailures()...)
-		found.addUnknown("The keys could not be measured",
+		found.addUnknown("Key counts or sizes could not be determined",
 			"Use an etcd user with read access to the keys, raise --timeout, or add --no-collector.keyspace.",
 			in.keyCheckFailures()...)
 	}

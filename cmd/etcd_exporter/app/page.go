@@ -149,7 +149,7 @@ func viewOf(c scrapedCluster, now time.Time) clusterView {
 func configProblem(c scrapedCluster) Diagnosis {
 	summary := "The configuration is invalid, so the last valid one is still in use"
 	if c.Last == nil {
-		summary = "The configuration is invalid, so the cluster is not monitored"
+		summary = "The configuration is invalid, and there is no data for the cluster"
 	}
 
 	return Diagnosis{
@@ -225,7 +225,7 @@ func (v *clusterView) describeVoters() {
 	case whyUnknown == "":
 		v.addFact("Failure tolerance", "%d", max(tolerance, 0))
 	case monitored < len(voters):
-		v.addFact("Failure tolerance", "unknown: the exporter monitors only %d of %d members", monitored, len(voters))
+		v.addFact("Failure tolerance", "unknown: the exporter monitors only %d of %d voters", monitored, len(voters))
 	default:
 		v.addFact("Failure tolerance", "unknown: %s", whyUnknown)
 	}

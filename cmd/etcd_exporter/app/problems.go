@@ -328,7 +328,7 @@ func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatu
 	case state.Err != nil:
 		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, state.Err)
 	case overdue && state.Partial(): // a newer backup may be among the files that could not be read
-		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s", describeProblems(store, state))
+		ds.add(Warning, "EtcdBackupStale", "Part of a backup store cannot be read", "%s", describeProblems(store, state))
 	case state.Newest != nil && state.Newest.Comparison.Current.Status == etcd.False:
 		ds.add(Warning, "EtcdBackupStale", "The newest backup has old data",
 			"%s: %s: %s", store.Name, state.Newest.Name, state.Newest.Comparison.Current.Reason)
@@ -336,7 +336,7 @@ func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatu
 		ds.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, state))
 	case overdue:
 		ds.add(Warning, "EtcdBackupStale", "There is no recent backup",
-			"%s: the last backup was taken %s, but one is due every %s",
+			"%s: the newest usable backup is from %s, but one is due every %s",
 			store.Name, relativeTime(lastBackup, now), model.Duration(store.Interval))
 	}
 }
@@ -358,7 +358,7 @@ func (ds *diagnoses) checkNewestBackup(store backup.Config, f *backup.File) {
 }
 
 func (ds *diagnoses) checkDrill(store backup.Config, state backup.StoreStatus, now time.Time) {
-	const summaryStale = "There is no recent restore drill"
+	const summaryStale = "There is no recent restore drill result"
 
 	switch {
 	case store.DrillResultFile == "": // drills are not configured
@@ -400,18 +400,18 @@ func (d Diagnosis) withNextStep() Diagnosis {
 		d.Next = "Do not restart the running members. Save a snapshot, then start the members that are down."
 		d.Command = snapshotCommand
 	case "EtcdAlarmNoSpace":
-		d.Next = "Compact, defragment and disarm the alarm. The remediator prompts first and deletes no keys."
+		d.Next = "Compact, defragment, and disarm the alarm. The remediator asks first and deletes no keys."
 		d.Command = recoverSpaceCommand
 	case "EtcdQuotaLow":
 		d.Next = "Delete unneeded keys and then compact and defragment, or raise --quota-backend-bytes."
 	case "EtcdMembersDisagree":
 		d.Next = "Check that all endpoints belong to the same cluster, then check the network between members."
 	case "EtcdDataInconsistent":
-		d.Next = "Do not disarm the alarm. Save a snapshot of every member, then compare their hashes."
+		d.Next = "Do not disarm a CORRUPT alarm. Save a snapshot of every member, then compare their hashes."
 	case "EtcdMemberNotJoined":
 		d.Next = "Start the new member or remove it. Promote a learner once it has caught up."
 	case "EtcdMemberDown":
-		d.Next = "On the member's host, check etcd's recent logs, disk space, memory and network."
+		d.Next = "On the member's host, check etcd's recent logs, disk space, memory, and network."
 	case "EtcdDiskLow":
 		d.Next = "Delete unrelated files or grow the disk. Never touch member/wal or member/snap."
 	case "EtcdRequestsSlow":
@@ -437,7 +437,7 @@ func (d Diagnosis) withNextStep() Diagnosis {
 		d.Next = "Do not restart this member. Check the other members, and start any that are down."
 		d.Command = ""
 	case summaryCannotConnect:
-		d.Next = "Check the URL, the CA, the client certificate, and the user name and password."
+		d.Next = "Check the URL, the CA, the client certificate, and the username and password."
 	}
 	return d
 }

@@ -23,11 +23,11 @@ const (
 	// redacted replaces private text in a report.
 	redacted = "(redacted)"
 
-	reportContains = "addresses; names of clusters, members, backup stores and files; error messages; " +
-		"certificate subjects, issuers and hosts; key counts and sizes; " +
+	reportContains = "addresses; names of clusters, members, backup stores, and files; error messages; " +
+		"certificate subjects, issuers, and hosts; key counts and sizes; " +
 		"names of built-in Kubernetes resources and the default prefixes"
-	reportLeavesOut = "passwords, tokens and private keys; values; " +
-		"all other parts of keys, including prefixes, namespaces and custom resources; fields whose value is unknown"
+	reportLeavesOut = "passwords, tokens, and private keys; values stored in etcd; " +
+		"all other parts of keys, including prefixes, namespaces, and custom resources; fields whose value is unknown"
 )
 
 // report is the output of the report command. The output is meant to be published, so every field is copied

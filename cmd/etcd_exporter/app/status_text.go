@@ -247,7 +247,7 @@ func (s status) issueTexts() []string {
 	for _, e := range s.Endpoints {
 		if e.Status != nil && len(e.Status.KnownIssues) > 0 {
 			issues := joinFirst(e.Status.KnownIssues, maxShownItems)
-			texts = append(texts, fmt.Sprintf("%s, fixed in releases after %s", issues, e.Status.Version))
+			texts = append(texts, fmt.Sprintf("%s in etcd %s, fixed in later releases", issues, e.Status.Version))
 		}
 	}
 
@@ -261,7 +261,7 @@ func (s status) certificateTexts() []string {
 	}
 
 	first := s.Certificates[0] // the certificates are sorted by expiration date
-	return []string{fmt.Sprintf("next expiry on %s (%s): %s certificate %s",
+	return []string{fmt.Sprintf("first expiry on %s (%s): %s certificate %s",
 		first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
 }
 

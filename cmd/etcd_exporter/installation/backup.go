@@ -29,7 +29,7 @@ func (r *report) checkBackups(exporters []*process) {
 	if len(stores) == 0 {
 		r.add(notWatched, "backups", "no store is configured", "set backups.directory")
 		r.add(notWatched, "restore drill", "backups are not tested by restoring them",
-			"set backups.directory, drill.enabled=true and drill.node")
+			"set backups.directory, drill.enabled=true, and drill.node")
 	}
 	for _, store := range stores {
 		r.checkStore(exporters, store)
@@ -81,7 +81,7 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 	switch {
 	case equals("etcdops_backup_store_up", 0) || slices.Contains(reasons, "unreadable"):
 		isBroken = true
-		r.add(failed, "backups", "store "+store+" cannot be read", adviceCheckLog, p.name())
+		r.add(failed, "backups", "store "+store+" or a file in it cannot be read", adviceCheckLog, p.name())
 	case equals("etcdops_backup_verified", 0):
 		isBroken = true
 		r.add(failed, "backups", "the newest file in store "+store+" is invalid: "+details, advice, p.name())

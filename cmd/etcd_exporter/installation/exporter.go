@@ -65,7 +65,7 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	switch {
 	case len(onNodes) == 0: // there are only fleet shards
 	case o.MetricsOnly:
-		r.add(notWatched, "cluster", "alarms by member, keys, backups, certificates, clocks and disks",
+		r.add(notWatched, "cluster", "per-member alarms, keys, backups, certificates, clocks, and disks",
 			"set exporter.metricsOnly=false")
 	default:
 		r.checkCluster(onNodes)
@@ -167,7 +167,7 @@ func (r *report) checkMembers(m metrics, where string) {
 		failure := m.first("etcdops_endpoint_failure", "url", endpoint).labels["reason"]
 		advice := "check that the member is running and reachable from the exporter's node"
 		if failure == "tls" || failure == "auth" {
-			advice = "check the exporter's log for the error, and correct its etcd credentials"
+			advice = "check the exporter's log for the error, and correct its TLS settings or etcd credentials"
 		}
 		r.add(failed, "members", "cannot reach "+endpoint+": "+failure, advice, where)
 	}

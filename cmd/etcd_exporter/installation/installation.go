@@ -180,7 +180,7 @@ func (r *report) checkService(ctx context.Context, subject string, service *url.
 func (r *report) checkNodes(subject string, nodes []netip.Addr, all []*process) {
 	for _, node := range nodes {
 		if !slices.ContainsFunc(all, func(p *process) bool { return p.address == node }) {
-			r.add(failed, subject, "not running on a listed node",
+			r.add(failed, subject, "missing from a node where it should be running",
 				"find out why the node has no ready pod; if the node is gone, run helm upgrade or correct nodeAddresses",
 				node.String())
 		}

@@ -43,7 +43,8 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 	}
 	var anonymous client
 	if err := anonymous.getJSON(ctx, u, netip.Addr{}, &response); err != nil {
-		r.add(failed, "rules", "cannot query Prometheus at "+u.Host+": "+shortError(err), "correct prometheus.url")
+		r.add(failed, "rules", "cannot query Prometheus at "+u.Host+": "+shortError(err),
+			"check prometheus.url and that Prometheus is running")
 		return
 	}
 

@@ -29,7 +29,7 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 	var running []*process
 	for _, p := range all {
 		if len(o.Nodes) > 0 && !slices.Contains(o.Nodes, p.address) {
-			r.add(failed, "remediator", "receives no alerts because its address is not listed",
+			r.add(failed, "remediator", "receives no alerts because its address is not in the node list",
 				"run helm upgrade, or add the address to nodeAddresses", p.name())
 		}
 
@@ -84,7 +84,7 @@ func (r *report) checkPolicies(p *process) {
 		name := policy + " on cluster " + cluster
 
 		if s.value == 1 {
-			r.add(notWatched, "policies", name+" is blocked because its last runs had no effect",
+			r.add(notWatched, "policies", name+" is blocked because its last runs reclaimed too little space",
 				"find the cause, then run etcd_remediator resume in the pod", p.name())
 		}
 		if p.first("etcdops_remediation_lasting_refusals", "cluster", cluster, "policy", policy).value > 0 {
@@ -98,7 +98,7 @@ func (r *report) checkPolicies(p *process) {
 // checkHeartbeat checks that alerts travel from Prometheus through Alertmanager to a remediator. After a
 // restart, the remediator may not receive a heartbeat until Alertmanager's repeat_interval has elapsed.
 func (r *report) checkHeartbeat(p *process) {
-	const advice = "check that EtcdRemediationHeartbeat is firing and that Alertmanager has the route; " +
+	const advice = "check that EtcdRemediationHeartbeat is firing and that Alertmanager routes it to the remediator; " +
 		"with prometheus-operator, Alertmanager must select the AlertmanagerConfig without adding a namespace matcher"
 
 	lastHeartbeat := p.first("etcdops_remediation_heartbeat_timestamp_seconds").value
@@ -115,7 +115,7 @@ func (r *report) checkHeartbeat(p *process) {
 		r.add(failed, "heartbeat", "the last heartbeat arrived "+display.Duration(p.age(lastHeartbeat))+" ago",
 			advice, p.name())
 	case allRejected:
-		r.add(failed, "heartbeat", "all notifications were rejected because of invalid credentials",
+		r.add(failed, "heartbeat", "all notifications were rejected because of missing or invalid credentials",
 			"give Alertmanager the token from the bearer key of the remediator's Secret", p.name())
 	case started > 0 && p.age(started) > maxHeartbeatAge:
 		r.add(failed, "heartbeat", "none received since the remediator started over 20 minutes ago", advice, p.name())
