@@ -55,8 +55,8 @@ var (
 	)
 	backupVerified = gauge(
 		"backup_verified",
-		"Whether the newest snapshot is intact and belongs to this cluster. Absent until verification has "+
-			"produced a definite result.",
+		"Whether the newest snapshot is intact and not known to be from another cluster. Absent until "+
+			"verification has produced a definite result.",
 		"store",
 	)
 	backupMatchesCluster = gauge(
@@ -117,7 +117,7 @@ var (
 	)
 	drillSuccess = gauge(
 		"backup_restore_drill_success",
-		"Whether the last run of etcd_restore_drill successfully restored a snapshot from the store.",
+		"Whether the last run of etcd_restore_drill restored a snapshot from the store and passed all checks.",
 		"store",
 	)
 	drillTimestamp = gauge(

@@ -62,7 +62,8 @@ var (
 	)
 	clusterHasLeader = gauge(
 		"cluster_has_leader",
-		"Whether at least one responding voter reports a leader. The value is 0 if no voter is responding.",
+		"Whether at least one responding voter reports a leader. The value is 0 if no voter is responding. "+
+			"Absent if every endpoint fails with a TLS, authentication, or DNS error.",
 	)
 	clusterViews = gauge(
 		"cluster_views",

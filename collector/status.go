@@ -84,13 +84,13 @@ var (
 	endpointKnownIssue = gauge(
 		"endpoint_known_issue",
 		"Known issue in the member's etcd version that a patch release fixes, with a constant value of 1. The "+
-			"issue label is an etcd issue number, CVE or GHSA ID, and the severity label is critical or warning.",
+			"issue label is an etcd issue number, CVE ID, or GHSA ID. The severity label is critical or warning.",
 		"url", "issue", "severity",
 	)
 	endpointDiskFreeBytes = gauge(
 		"endpoint_disk_free_bytes",
 		"Free space on the file system that holds the member's data directory, in bytes. This metric requires "+
-			"the data_dirs setting, and is also exported while the member is down.",
+			"a known data directory (see data_dirs) and is also exported while the member is down.",
 		"url",
 	)
 	endpointDiskSizeBytes = gauge(

@@ -20,7 +20,7 @@ var (
 		"certificate_not_after_timestamp_seconds",
 		"Unix time when the certificate expires. The role label is server, peer, client (the exporter's own), "+
 			"apiserver (kube-apiserver's client certificate), file (any other monitored file), or issuer (a CA). The "+
-			"url label is the endpoint or file:// URL, and is empty for the exporter's own files.",
+			"url label is a client, peer, or file:// URL, and is empty for the exporter's own files.",
 		"role", "url", "subject",
 	)
 	certificateNotBefore = gauge(

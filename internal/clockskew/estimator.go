@@ -59,7 +59,7 @@ func (e *Estimator) Add(sent, received, date time.Time) error {
 	wall := wallSub(received, sent)
 	roundTrip := max(monotonic, wall)
 	if shortest := min(monotonic, wall); shortest < 0 || roundTrip > maxRoundTrip {
-		return fmt.Errorf("invalid round-trip time %v", shortest)
+		return fmt.Errorf("invalid round-trip time: %v on the monotonic clock, %v on the wall clock", monotonic, wall)
 	}
 
 	offset := wallSub(date, received)

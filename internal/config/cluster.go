@@ -307,7 +307,7 @@ func (a *Auth) check(at location) {
 func (l location) warnIfWorldReadable(file string) {
 	const readableByOthers = 0o004
 	if info, err := os.Stat(file); err == nil && info.Mode()&readableByOthers != 0 {
-		l.warnf("every user on this host can read the file: restrict it with chmod o-r")
+		l.warnf("the file is world-readable: restrict it with chmod o-r")
 	}
 }
 
@@ -392,7 +392,7 @@ func (b *Backup) check(at location) {
 	b.Glob = strings.ContainsAny(b.Path, "*?[")
 	for name, pattern := range map[string]string{"path": b.Path, "pattern": b.Pattern} {
 		if _, err := filepath.Match(pattern, ""); err != nil {
-			at.field(name).errorf("invalid pattern: missing closing ]")
+			at.field(name).errorf("invalid pattern: check the brackets and backslashes")
 		}
 	}
 

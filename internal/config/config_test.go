@@ -508,12 +508,12 @@ func TestErrors(t *testing.T) {
 		{
 			name: "snapshot without backups",
 			text: policies + "    - {name: p, action: recover_space, clusters: [a], require_snapshot: 1d}\n",
-			want: "require_snapshot: cluster a has no backups",
+			want: "require_snapshot: cluster a has no backup store",
 		},
 		{
 			name: "snapshot without a store",
 			text: policies + "    - {name: p, action: snapshot, matchers: ['alertname=\"EtcdBackupStale\"']}\n",
-			want: "snapshot is required",
+			want: "the snapshot field is required",
 		},
 		{
 			name: "snapshot to an unknown store",
@@ -585,11 +585,11 @@ func TestWarnings(t *testing.T) {
 		},
 		"contradictory matchers": {
 			policy: `matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`,
-			want:   "can match all matchers for alertname",
+			want:   "all matchers on the alertname label",
 		},
 		"matcher for another cluster": {
 			policy: `matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`,
-			want:   "can match all matchers for cluster",
+			want:   "all matchers on the cluster label",
 		},
 		"short history": {
 			policy: `matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`,
@@ -613,7 +613,7 @@ func TestWorldReadableSecret(t *testing.T) {
 
 	c, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(base+"    auth: {username: u, password_file: password}\n"))
 	must(t, err)
-	checkWarning(t, c, ":4: clusters[0].auth.password_file: every user")
+	checkWarning(t, c, ":4: clusters[0].auth.password_file: the file is world-readable")
 }
 
 // checkWarning verifies that c has exactly one warning and that it contains want. If want is empty, c must have
@@ -743,7 +743,7 @@ func TestFlags(t *testing.T) {
 			},
 			{
 				flags: Cluster{KubeadmManifest: manifestWithMissingCA(t, dir)},
-				want:  "--etcd.kubeadm-manifest: the manifest refers to " + path("gone/ca.crt"),
+				want:  "--etcd.kubeadm-manifest: load kubeadm's TLS file " + path("gone/ca.crt"),
 			},
 		}
 

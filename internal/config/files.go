@@ -515,7 +515,7 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 	case !hasList:
 		return []*yaml.Node{root}, nil
 	case len(fields) > 1:
-		return nil, errors.New("a cluster file can only contain the clusters field: move the other fields to the main configuration file")
+		return nil, errors.New("a cluster file with a clusters field cannot have other fields: move them to the main configuration file")
 	case list.Kind != yaml.SequenceNode:
 		return nil, errors.New("clusters: expected a list, which may be empty ([])")
 	}

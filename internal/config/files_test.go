@@ -101,7 +101,7 @@ func TestClustersComeAndGo(t *testing.T) {
 			name:    "policies in a cluster file",
 			write:   map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"},
 			want:    "m:1 failed:x_y",
-			wantErr: "can only contain the clusters field",
+			wantErr: "cannot have other fields",
 		},
 		{
 			name:  "a file without clusters",

@@ -172,7 +172,7 @@ func (c *Cluster) applyKubeadmTLS(caFile string) error {
 	// Usually only root can read these files. Check them here so that the error names the file.
 	for _, file := range files {
 		if _, err := readFile(file); err != nil {
-			return fmt.Errorf("the manifest refers to %s: %w", file, err)
+			return fmt.Errorf("load kubeadm's TLS file %s: %w", file, err)
 		}
 	}
 	return nil

@@ -341,7 +341,7 @@ func (p *Policy) check(at location, cfg *Config) {
 		return m.Name == "alertname" && m.Matches(QuorumLostAlert)
 	})
 	if p.OnlyRescues() && !matchesQuorumLost {
-		at.errorf("snapshot is required unless the policy matches %s: add snapshot: {store: NAME}", QuorumLostAlert)
+		at.errorf("the snapshot field is required unless the policy matches %s: add snapshot: {store: NAME}", QuorumLostAlert)
 	}
 
 	p.checkClusters(at, cfg)
@@ -485,7 +485,8 @@ func (l location) checkFraction(value float64) {
 // returns the policy field that needs the store and a description of the problem. Otherwise, both results are empty.
 func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	if p.RequireSnapshot > 0 && len(c.Backups) == 0 {
-		return "require_snapshot", fmt.Sprintf("cluster %s has no backups: add a store, or set require_snapshot to off", c.Name)
+		return "require_snapshot", fmt.Sprintf(
+			"cluster %s has no backup store: add one to its backups field, or set require_snapshot to off", c.Name)
 	}
 
 	isDestination := func(b Backup) bool { return b.Name == p.Snapshot.Store && b.Directory() != "" }
@@ -516,7 +517,7 @@ func (p *Policy) whyNeverTriggered(clusterLabel string) string {
 
 		isAccepted := func(value string) bool { return p.acceptsLabel(m.Name, value) }
 		if len(candidates) > 0 && !slices.ContainsFunc(candidates, isAccepted) {
-			return fmt.Sprintf("no alert can match all matchers for %s (use =~ for several values)", m.Name)
+			return fmt.Sprintf("no alert from its clusters can satisfy all matchers on the %s label (use =~ for several values)", m.Name)
 		}
 
 		// An alert name that starts with Etcd but is not an etcdops alert is probably a typo.

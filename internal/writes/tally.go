@@ -97,15 +97,14 @@ func (t *tally) hasCounted(revision int64) bool {
 	return revision < t.nextRevision
 }
 
-// skipTo resumes counting after the given revision and adds a note that the skipped revisions were
-// compacted.
+// skipTo resumes counting after the given revision and adds a note that a compaction caused the gap.
 func (t *tally) skipTo(revision int64) {
 	t.mu.Lock()
 	firstSkipped := t.nextRevision
 	t.nextRevision = max(t.nextRevision, revision+1)
 	t.mu.Unlock()
 
-	t.notef("revisions %d to %d were compacted before they could be read", firstSkipped, revision)
+	t.notef("skipped revisions %d to %d because a compaction overtook the watch", firstSkipped, revision)
 }
 
 // notef adds a timestamped note to the summary. Only the last maxNotes notes are kept.

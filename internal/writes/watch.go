@@ -232,7 +232,7 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 			case ctx.Err() != nil:
 				return nil //nolint:nilerr // cancellation is the normal way to stop
 			case errors.Is(err, errMaxBytes):
-				w.tally.notef("stopped after %d MiB", maxReceivedBytes>>20)
+				w.tally.notef("stopped early after receiving %d MiB", maxReceivedBytes>>20)
 				return nil
 			case etcd.Classify(err) == etcd.ReasonAuth:
 				return w.withPermissionHint(err)
@@ -305,7 +305,7 @@ func (w *Watcher) monitorMember(ctx context.Context, m member) error {
 		// A watch on a prefix never receives revisions that changed only other keys, so it would wrongly
 		// appear to be behind.
 		if w.prefix == "" && !w.tally.hasCounted(previousRevision) {
-			w.tally.notef("the watch is more than %s behind, so the rates are too low", statusInterval)
+			w.tally.notef("the watch is more than %s behind, so the reported rates are too low", statusInterval)
 		}
 		previousRevision = status.Revision
 	}

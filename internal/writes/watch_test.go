@@ -184,7 +184,7 @@ func TestCompactedWhileDisconnected(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if !hasNote(summary, "revisions 102 to 900 were compacted") {
+		if !hasNote(summary, "skipped revisions 102 to 900") {
 			t.Errorf("the notes do not mention the compacted revisions: %q", summary.Notes)
 		}
 		if want := []int64{101, 901}; !slices.Equal(c.follower.watches, want) {
@@ -240,7 +240,7 @@ func TestMaxBytes(t *testing.T) {
 		if elapsed := time.Since(started); elapsed != 11*time.Second {
 			t.Errorf("the watch stopped after %s, want 11s", elapsed)
 		}
-		if !hasNote(summary, "stopped after 1024 MiB") {
+		if !hasNote(summary, "stopped early after receiving 1024 MiB") {
 			t.Errorf("the notes do not mention the limit: %q", summary.Notes)
 		}
 	})
@@ -288,7 +288,7 @@ func TestBehind(t *testing.T) {
 			c.follower.changeLater(func() { c.follower.status.Revision = 200 })
 
 			summary, err := c.watch(t, prefix)
-			if err != nil || hasNote(summary, "the rates are too low") != wantNote {
+			if err != nil || hasNote(summary, "the reported rates are too low") != wantNote {
 				t.Errorf("prefix %q: got error %v and notes %q", prefix, err, summary.Notes)
 			}
 		})
