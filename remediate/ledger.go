@@ -69,7 +69,7 @@ func (l Ledger) Breaker(cluster, account string) (reason string) {
 		ineffective = append(ineffective, r)
 		if len(ineffective) == maxIneffectiveRuns {
 			last := ineffective[0]
-			return fmt.Sprintf("the last %d runs had almost no effect; run %s reclaimed %d of %d bytes: %s",
+			return fmt.Sprintf("the last %d runs had almost no effect; run %s reclaimed %d of an estimated %d bytes: %s",
 				len(ineffective), last.ID, last.Reclaimed(), last.Estimated(), last.Reason)
 		}
 	}

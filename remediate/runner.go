@@ -208,7 +208,7 @@ func (r *Runner) checkReachable(ctx context.Context) error {
 
 	membersUnknown := !c.Observation.AnyUp() || c.Observation.ListErr != nil
 	if membersUnknown && !c.NeedsRescue() {
-		return r.refusalOr(ctx, refusePlan("no member is responding"))
+		return r.refusalOr(ctx, refusePlan("no member is responding with a member list"))
 	}
 	return nil
 }
@@ -666,7 +666,7 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 		}
 
 		r.Log.Error("cannot store the outcome of the run, retrying", "err", err)
-		c.Progress("the run has finished, but cannot be stored: %v", err)
+		c.Progress("the run has finished, but its outcome cannot be stored: %v", err)
 		_ = timeutil.Sleep(ctx, storeRetryDelay) // if ctx is canceled, the loop tries one last time
 	}
 }

@@ -43,13 +43,13 @@ func (c *RunContext) SnapshotName() string {
 	return c.Name + "-" + c.Now().UTC().Format(SnapshotTimeLayout) + ".db"
 }
 
-// WhyNoSnapshot explains why no verified snapshot is younger than Policy.RequireSnapshot. It returns an
-// empty string if there is such a snapshot.
+// WhyNoSnapshot explains why there is no verified snapshot from the last Policy.RequireSnapshot. It
+// returns an empty string if there is such a snapshot.
 func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 
-	reason = "the cluster has no backups"
+	reason = "no backup store is configured for the cluster"
 	for _, store := range c.Backups {
 		store.Observe(c.Observation)
 		cached := store.Status()

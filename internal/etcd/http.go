@@ -172,7 +172,7 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 
 		value, ok := parseMetricValue(text)
 		if !ok {
-			return nil, clock, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
+			return nil, clock, fmt.Errorf("parse metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
 		values[name] = value
 	}

@@ -57,7 +57,7 @@ var issues = []Issue{
 		Number:          "20650",
 		Severity:        "critical",
 		Ranges:          []VersionRange{{"3.4.0", "3.4.38"}, {"3.5.0", "3.5.23"}, {"3.6.0", "3.6.5"}},
-		Description:     "a defragmentation while the member is applying a snapshot from the leader can corrupt the database (issue 20271)",
+		Description:     "a defragmentation while the member is applying a snapshot from the leader can corrupt the database; see also issue 20271",
 		Defrag:          true,
 		WhileCatchingUp: true,
 	},
@@ -103,7 +103,7 @@ var issues = []Issue{
 		Number:      "CVE-2026-33413",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.42"}, {"3.5.0", "3.5.28"}, {"3.6.0", "3.6.9"}},
-		Description: "with auth enabled, unauthorized users can call the member list, alarm, lease and compaction APIs",
+		Description: "with auth enabled, unauthorized users can call the member list, alarm, lease, and compaction APIs",
 	},
 	{
 		Number:      "CVE-2026-33343",
@@ -115,7 +115,7 @@ var issues = []Issue{
 		Number:      "CVE-2026-73500",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.33"}, {"3.6.0", "3.6.14"}, {"3.7.0", "3.7.1"}},
-		Description: "any client can exhaust the memory with idle TLS connections",
+		Description: "any client can exhaust a member's memory with idle TLS connections",
 	},
 	{
 		Number:      "14370",

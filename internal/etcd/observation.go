@@ -332,11 +332,12 @@ func (o *Observation) Views(property string) map[string]string {
 // are conflicting cluster IDs, conflicting member lists, a voter that returns no list, and a responding
 // member that is missing from the list.
 func (o *Observation) Disagreements() []string {
+	names := map[string]string{ViewClusterID: "cluster IDs", ViewMembership: "member lists"}
+
 	var messages []string
 	for _, property := range []string{ViewClusterID, ViewMembership} {
 		if urls := o.oneURLPerView(property); len(urls) > 1 {
-			name := strings.ReplaceAll(property, "_", " ")
-			messages = append(messages, fmt.Sprintf("%s report a different %s", strings.Join(urls, " and "), name))
+			messages = append(messages, fmt.Sprintf("%s report different %s", strings.Join(urls, " and "), names[property]))
 		}
 	}
 

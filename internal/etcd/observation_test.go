@@ -159,7 +159,7 @@ func TestDisagreements(t *testing.T) {
 		},
 		"member lists differ": {
 			change: func(o *etcd.Observation) { o.Endpoints[2].List = &other },
-			want:   []string{"https://m1:2379 and https://m3:2379 report a different membership"},
+			want:   []string{"https://m1:2379 and https://m3:2379 report different member lists"},
 		},
 		"member is missing from the list": {
 			change: func(o *etcd.Observation) { o.Endpoints[2].Status.MemberID = 9 },

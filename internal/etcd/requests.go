@@ -79,7 +79,7 @@ func (c *Client) MemberList(ctx context.Context) (*MemberList, error) {
 
 		rows += 1 + len(m.GetPeerURLs()) + len(m.GetClientURLs())
 		if rows > maxRows {
-			return nil, wrapError("MemberList", fmt.Errorf("invalid member list: more than %d rows", maxRows))
+			return nil, wrapError("MemberList", fmt.Errorf("invalid member list: more than %d members and URLs", maxRows))
 		}
 
 		list.Members = append(list.Members, Member{

@@ -105,7 +105,7 @@ func (s *secrets) loadTLS(cfg config.TLS) error {
 	if cfg.CertFile != "" {
 		pair, err := tls.X509KeyPair([]byte(s.files.cert), []byte(s.files.key))
 		if err != nil {
-			return fmt.Errorf("%s and %s: %w", cfg.CertFile, cfg.KeyFile, err)
+			return fmt.Errorf("load key pair %s and %s: %w", cfg.CertFile, cfg.KeyFile, err)
 		}
 
 		// Send the certificate regardless of which CAs the server accepts. The server then reports the
@@ -129,7 +129,7 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	}
 	// Reading a pipe would block the scrape, and reading a huge file would exhaust memory.
 	if !info.Mode().IsRegular() || info.Size() > maxCertificateFileBytes {
-		return nil, fmt.Errorf("%s: not a regular file of at most %d MiB", name, maxCertificateFileBytes>>20)
+		return nil, fmt.Errorf("%s: must be a regular file of at most %d MiB", name, maxCertificateFileBytes>>20)
 	}
 
 	data, err := os.ReadFile(name)

@@ -72,7 +72,8 @@ func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 			continue // the defragmenting guard reports this
 		}
 		if health := m.Healthy(); health.Status != etcd.True {
-			return remediate.Refuse("voter %s is unhealthy: %s; repair or replace it first", m.DisplayName(), health.Reason)
+			return remediate.Refuse("voter %s failed the health check: %s; fix the cause first",
+				m.DisplayName(), health.Reason)
 		}
 		if m.Status.Leader == 0 {
 			return remediate.Refuse("voter %s has no leader", m.DisplayName())

@@ -123,7 +123,7 @@ func walReserve(volume float64) float64 { return min(volume/10, 1<<30) }
 func diskSpace(dir string) (free, total float64, err error) {
 	space, err := disk.Stat(dir)
 	if err != nil {
-		return 0, 0, fmt.Errorf("free space of %s: %w", dir, err)
+		return 0, 0, fmt.Errorf("read free space of %s: %w", dir, err)
 	}
 	return float64(space.FreeBytes), float64(space.TotalBytes), nil
 }

@@ -512,7 +512,7 @@ func TestCluster(t *testing.T) {
 			guard:  "health",
 			name:   "linearizable read fails",
 			change: func(f *fixture) { f.endpoint(3).ReadErr = errors.New("timeout") },
-			want:   "voter m3 is unhealthy: linearizable read failed: timeout",
+			want:   "voter m3 failed the health check: linearizable read failed: timeout",
 		},
 		{guard: "health", name: "dead learner", change: func(f *fixture) { f.fail(4) }},
 		{
@@ -537,13 +537,13 @@ func TestCluster(t *testing.T) {
 			guard:  "agreement",
 			name:   "two clusters",
 			change: func(f *fixture) { f.endpoint(3).Status.ClusterID = 9 },
-			want:   "report a different cluster id",
+			want:   "report different cluster IDs",
 		},
 		{
 			guard:  "agreement",
 			name:   "two member lists",
 			change: func(f *fixture) { f.endpoint(3).List = &etcd.MemberList{ClusterID: 0xc} },
-			want:   "report a different membership",
+			want:   "report different member lists",
 		},
 
 		{guard: "lag", name: "at the limit", change: behind(1000)},

@@ -151,9 +151,9 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) error {
 // fullDatabaseAdvice tells the operator what to do about a member whose database is too large.
 func fullDatabaseAdvice(m etcd.MemberState) string {
 	if m.Learner {
-		return "etcd does not defragment learners, so stop it or run etcdctl member remove " + etcd.FormatID(m.ID)
+		return "etcd does not defragment learners, so stop the learner or run etcdctl member remove " + etcd.FormatID(m.ID)
 	}
-	return "free space with etcd_remediator run recover_space"
+	return "to reclaim space, run `etcd_remediator run recover_space`"
 }
 
 const (
@@ -219,8 +219,8 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 
 	switch {
 	case !c.Outage:
-		return remediate.Refuse("%s. A Kubernetes API server that uses this member loses its leases after 10s, "+
-			"and kubeadm's liveness probe kills etcd after 80s. "+
+		return remediate.Refuse("%s. Kubernetes controllers whose API server uses this member can lose their leader election "+
+			"after 10s, and kubeadm's liveness probe kills etcd after 80s. "+
 			"To allow a longer pause, raise max_pause or use --max-pause",
 			estimate)
 	case mayBeKilled && neededForQuorum:
@@ -277,13 +277,14 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 	// recovery may finish without deleting anything.
 	planningRecovery := s.Tentative && c.Outage && c.Observation.NoSpace()
 	if planningRecovery {
-		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, but no snapshot directory is configured",
+		return remediate.Warn("require_snapshot needs a verified snapshot from the last %s, but no snapshot directory is configured",
 			maxAge)
 	}
 
 	if why := c.WhyNoSnapshot(ctx); why != "" {
-		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s. "+
-			"Take a snapshot, configure a snapshot directory with backups or --backup.path, or use --require-snapshot=off",
+		return remediate.Refuse("no verified snapshot from the last %s (require_snapshot): %s. "+
+			"Take a snapshot, configure a snapshot directory (the backups section or --backup.path), "+
+			"or use --require-snapshot=off",
 			maxAge, why)
 	}
 	return nil
@@ -297,7 +298,8 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 
 	destination := c.SnapshotStore()
 	if destination == nil {
-		return remediate.Refuse("cluster %s has no backup store whose path is a directory; add one to backups or use --backup.path",
+		return remediate.Refuse("cluster %s has no backup store whose path is a directory; "+
+			"add one to the backups section or use --backup.path",
 			c.Name)
 	}
 	settings := destination.Config

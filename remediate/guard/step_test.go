@@ -69,7 +69,7 @@ func TestStep(t *testing.T) {
 				f.DataDirs = map[string]string{"https://m2:2379": "/nowhere"}
 				f.Policy.AcceptUnknownDisk = false
 			},
-			want: "free space of /nowhere",
+			want: "read free space of /nowhere",
 		},
 
 		{
@@ -292,7 +292,7 @@ func TestSnapshot(t *testing.T) {
 			guard:  "snapshot",
 			name:   "old",
 			change: pruning(noChange, old),
-			want:   "no verified snapshot is younger than 24h0m0s (require_snapshot): local: a.db is 25h0m0s old",
+			want:   "no verified snapshot from the last 24h0m0s (require_snapshot): local: a.db is 25h0m0s old",
 		},
 		{
 			guard:  "snapshot",
@@ -300,7 +300,7 @@ func TestSnapshot(t *testing.T) {
 			change: pruning(noChange, newStore(t, time.Hour, true)),
 			want:   "local: no file is a verified snapshot: checksum",
 		},
-		{guard: "snapshot", name: "no store", change: pruning(noChange), want: "the cluster has no backups"},
+		{guard: "snapshot", name: "no store", change: pruning(noChange), want: "no backup store is configured for the cluster"},
 		{
 			guard:  "snapshot",
 			name:   "compaction needs no snapshot",

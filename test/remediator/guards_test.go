@@ -201,17 +201,17 @@ func guardAgreement(t *testing.T) {
 	c := startFlooded(t, lab.Options{Members: 2})
 	stranger := startSingle(t)
 	edit(t, c.file, "endpoints: [", "endpoints: ["+stranger.Endpoints()[0]+", ")
-	c.expectRefusal("agreement", "different cluster id", "prune_events", "--older-than=0s")
+	c.expectRefusal("agreement", "different cluster IDs", "prune_events", "--older-than=0s")
 
 	c.raiseAlarm(pb.AlarmType_NOSPACE)
-	c.expectRefusal("agreement", "different cluster id", "recover_space")
+	c.expectRefusal("agreement", "different cluster IDs", "recover_space")
 }
 
 func guardHealth(t *testing.T) {
 	c := startFlooded(t, lab.Options{})
 	follower := c.follower()
 	must(t, follower.Kill())
-	c.expectRefusal("health", "voter "+follower.Name()+" is unhealthy", "prune_events")
+	c.expectRefusal("health", "voter "+follower.Name()+" failed the health check", "prune_events")
 
 	must(t, follower.Restart(t.Context()), c.WaitReady(t.Context()))
 	c.expectSuccess("prune_events")
@@ -352,7 +352,7 @@ func guardValues(t *testing.T) {
 func guardSnapshot(t *testing.T) {
 	c := startFlooded(t, lab.Options{Members: 1})
 	edit(t, c.file, "    backups:", "    #") // without a store, the run cannot take its own snapshot
-	c.expectRefusal("snapshot", "no verified snapshot is younger than 24h0m0s", "prune_events", "--require-snapshot=24h")
+	c.expectRefusal("snapshot", "no verified snapshot from the last 24h0m0s", "prune_events", "--require-snapshot=24h")
 	c.expectSuccess("prune_events", "--require-snapshot=off")
 }
 
