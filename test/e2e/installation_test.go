@@ -125,7 +125,7 @@ func TestInstallationOnNodes(t *testing.T) {
 		"Nothing failed",
 	)
 
-	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1, `FAILED exporter not running .*\(192.0.2.1\)`)
+	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1, `FAILED exporter missing from .*\(192.0.2.1\)`)
 	withoutCredentials := flags[1:]
 	awaitInstallation(t, withoutCredentials, 1, "FAILED exporter .*certificate")
 
