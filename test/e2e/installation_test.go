@@ -209,7 +209,7 @@ func TestInstallationWithAlerts(t *testing.T) {
 	awaitInstallation(t, flags, 0, "not watched policies .* would be refused")
 	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1,
 		`FAILED remediator receives no alerts.*\(127.0.0.1\)`,
-		`FAILED remediator not running .*\(192.0.2.1\)`,
+		`FAILED remediator missing from .*\(192.0.2.1\)`,
 	)
 	onlyPrometheus := flags[2:]
 	awaitInstallation(t, onlyPrometheus, 0, "ok rules", "Nothing failed: 1 ok, 0 not watched, 0 unknown")
