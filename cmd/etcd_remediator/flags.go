@@ -23,8 +23,8 @@ import (
 
 const help = `Maintains etcd clusters, either when an Alertmanager alert fires (serve) or manually (run). ` +
 	`It can defragment members, compact history, delete old Kubernetes events, disarm the NOSPACE alarm, ` +
-	`take snapshots and recover a full database. Safety checks (guards) run before each step. ` +
-	`The serve command runs in dry-run mode by default.
+	`take snapshots, and recover a database that has reached its quota. ` +
+	`Safety checks (guards) run before each step. The serve command runs in dry-run mode by default.
 
 If etcd returns "mvcc: database space exceeded", run this on a control plane node:
 
@@ -109,7 +109,7 @@ func newFlags(stdout, stderr io.Writer) *flags {
 func (f *flags) addGlobalFlags() {
 	f.app.Flag("config.file",
 		"Path to the YAML configuration file. Without it, plan and run find etcd through the --etcd.* flags, "+
-			"the ETCDCTL_* environment variables, or the files of a kubeadm, k3s or RKE2 node.").
+			"the ETCDCTL_* environment variables, or the files of a kubeadm, k3s, or RKE2 node.").
 		PlaceHolder("FILE").IsSetByUser(&f.configFileSet).StringVar(&f.options.ConfigFile)
 	f.app.Flag("log.level",
 		"Only log messages with the given severity or above: debug, info, warn, or error. "+
@@ -123,7 +123,7 @@ func (f *flags) addServeFlags() {
 	c := f.app.Command(serveCommand, "Receive alerts from Alertmanager and run the policies that match them.")
 	c.Flag("mode",
 		"Most permissive mode that any policy may use: plan (dry runs only), "+
-			"approve (each run waits up to 30m for approval) or enforce (runs start automatically).").
+			"approve (each run waits up to 30m for approval), or enforce (runs start automatically).").
 		Default("plan").SetValue(cli.Enum("--mode", &f.options.Mode, "plan", "approve", "enforce"))
 	c.Flag("web.allow-unauthenticated",
 		"Allow serving without authentication. Anyone who can reach the port can then trigger a run. (default: off)").
@@ -198,7 +198,7 @@ func (f *flags) parse(args []string) error {
 	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // ignore errors such as missing arguments
 		return nil
 	case f.printedInfo: // kingpin prints its help when there is no command
-		return errors.New("a command is required: serve, plan, run, approve, pause, resume or check-config")
+		return errors.New("a command is required: serve, plan, run, approve, pause, resume, or check-config")
 	case err != nil:
 		return err
 	}

@@ -61,7 +61,7 @@ func signalContext(logger *slog.Logger) (context.Context, context.CancelFunc) {
 		cancel()
 
 		<-signals
-		logger.Error("exiting during a step; the run will be recorded as interrupted at the next start")
+		logger.Error("exiting without waiting for the current step to finish")
 		os.Exit(app.ExitFailed)
 	}()
 

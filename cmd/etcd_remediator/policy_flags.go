@@ -71,7 +71,8 @@ func addPolicyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 		"Allow maintenance on a cluster with fewer than three voting members, "+
 			"which makes it temporarily unavailable. (default: off)")
 	toggle(&o.AcceptUnknownDisk, "accept-unknown-disk",
-		"Defragment members even if their free disk space is unknown. (default: ask for confirmation)")
+		"Defragment members even if their free disk space is unknown. "+
+			"(default: ask for confirmation, or refuse if --yes is used)")
 	toggle(&o.AcceptOpaqueValues, "accept-opaque-values",
 		"Also delete events that are encrypted at rest. (default: off)")
 	c.Flag("accept-known-issue", "Accept the risk of the etcd issue with this number, such as 17780. Can be repeated.").

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"reflect"
@@ -51,7 +52,7 @@ const (
 // ErrRemoved is the cause given for stopping a run whose cluster is no longer in the configuration.
 var ErrRemoved = errors.New("the cluster was removed from the configuration, or its settings are invalid")
 
-var errChanged = errors.New("the settings of the cluster have changed")
+var errChanged = errors.New("the cluster's settings have changed")
 
 // Config is the part of a Dispatcher's configuration that a reload replaces.
 type Config struct {
@@ -571,7 +572,7 @@ func (d *Dispatcher) expireApprovals() {
 // whyExpired returns the reason that a run can no longer be approved, or "" if it still can be.
 func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 	if r.Plan == nil {
-		return "the run was planned by an older version"
+		return "the run was planned by an older version of the remediator"
 	}
 	if !time.Now().Before(r.ExpiresAt) {
 		return "not approved in time"
@@ -644,7 +645,7 @@ func (d *Dispatcher) Stop(id string) error {
 
 	r := d.running[id]
 	if r == nil {
-		return ErrUnknownRun
+		return fmt.Errorf("%w in progress", ErrUnknownRun)
 	}
 
 	r.stop(errors.New("an operator stopped the run"))

@@ -486,7 +486,7 @@ func TestApprovedRunWaits(t *testing.T) {
 				return
 			}
 
-			refusedByPolicy := run.Outcome == remediate.Refused && strings.Contains(run.Reason, "does not allow")
+			refusedByPolicy := run.Outcome == remediate.Refused && strings.Contains(run.Reason, "does not apply")
 			if !refusedByPolicy || run.FinishedAt.IsZero() {
 				t.Errorf("want a finished run that the policy has refused, got %+v", run)
 			}

@@ -21,7 +21,7 @@ const (
 	queuePollInterval = 100 * time.Millisecond
 )
 
-var errPreempted = errors.New("a recovery from NOSPACE needs the cluster")
+var errPreempted = errors.New("a recovery from NOSPACE took priority over this run")
 
 // Lock prevents runs in other processes from changing a cluster.
 type Lock interface {
@@ -85,7 +85,7 @@ func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContex
 			return nil
 		}
 
-		c.Progress("waiting for another run in this process")
+		c.Progress("waiting for another run to finish")
 		canceled := timeutil.Sleep(ctx, queuePollInterval) != nil
 		if canceled || time.Since(start) > queueTimeout {
 			return remediate.ErrQueued

@@ -38,7 +38,7 @@ type Request struct {
 var (
 	ErrUnknownRun  = errors.New("no such run")
 	ErrNotAwaiting = errors.New("the run is not waiting for approval")
-	ErrExpired     = errors.New("the plan has expired: it was not approved in time, or the situation has changed")
+	ErrExpired     = errors.New("the plan has expired")
 	ErrStopping    = errors.New("the remediator is shutting down")
 )
 
@@ -81,7 +81,7 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 		case named && !sameAction:
 			return p, cluster, usageErrorf("policy %s has action %s, not %s", p.Name, p.Action, q.Action)
 		case named:
-			return p, cluster, usageErrorf("policy %s does not allow cluster %s", p.Name, q.Cluster)
+			return p, cluster, usageErrorf("policy %s does not apply to cluster %s", p.Name, q.Cluster)
 		}
 	}
 
@@ -108,7 +108,7 @@ func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediat
 		return nil, err
 	}
 	if p.Action == config.ActionPruneEvents && q.manualPolicy(p).PruneEvents == nil {
-		return nil, usageErrorf("deleting events requires --prune-events or a policy that allows cluster %s", q.Cluster)
+		return nil, usageErrorf("deleting events requires --prune-events or a prune_events policy for cluster %s", q.Cluster)
 	}
 
 	run := d.newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerManual, By: by})
@@ -177,11 +177,12 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 	case waiting == nil:
 		return nil, ErrUnknownRun
 	case waiting.Outcome == remediate.Expired:
-		return nil, ErrExpired
+		return nil, fmt.Errorf("%w: %s", ErrExpired, waiting.Reason)
 	case waiting.Outcome != remediate.AwaitingApproval:
 		return nil, ErrNotAwaiting
-	case d.whyExpired(waiting) != "":
-		return nil, ErrExpired
+	}
+	if reason := d.whyExpired(waiting); reason != "" {
+		return nil, fmt.Errorf("%w: %s", ErrExpired, reason)
 	}
 
 	q := Request{Action: waiting.Action, Cluster: waiting.Cluster, Policy: waiting.Policy}

@@ -332,7 +332,7 @@ func checksum(key, data []byte) uint32 {
 func decode(key, stored []byte, into any) error {
 	intact := len(stored) >= crc32.Size && binary.BigEndian.Uint32(stored) == checksum(key, stored[crc32.Size:])
 	if !intact {
-		return fmt.Errorf("%w: wrong checksum of %q", errDamaged, key)
+		return fmt.Errorf("%w: checksum mismatch for key %q", errDamaged, key)
 	}
 	if err := json.Unmarshal(stored[crc32.Size:], into); err != nil {
 		return fmt.Errorf("%w: %q: %w", errDamaged, key, err)
@@ -344,7 +344,7 @@ func decode(key, stored []byte, into any) error {
 func get(tx *bbolt.Tx, bucket, key []byte, into any) error {
 	b := tx.Bucket(bucket)
 	if b == nil {
-		return fmt.Errorf("%w: no bucket %s", errDamaged, bucket)
+		return fmt.Errorf("%w: bucket %s is missing", errDamaged, bucket)
 	}
 	return decode(key, b.Get(key), into)
 }
@@ -353,7 +353,7 @@ func get(tx *bbolt.Tx, bucket, key []byte, into any) error {
 func each[T any](tx *bbolt.Tx, bucket []byte, f func(key string, value *T)) error {
 	b := tx.Bucket(bucket)
 	if b == nil {
-		return fmt.Errorf("%w: no bucket %s", errDamaged, bucket)
+		return fmt.Errorf("%w: bucket %s is missing", errDamaged, bucket)
 	}
 
 	return b.ForEach(func(key, stored []byte) error {

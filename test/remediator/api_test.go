@@ -258,7 +258,7 @@ func TestApprove(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, defragPolicy)
 	file := "--config.file=" + addTokens(t, c.file)
-	expectCommand(t, exitUsage, "serve is not running", "approve", "20260102T030405Z-00000000", file)
+	expectCommand(t, exitUsage, "cannot reach etcd_remediator serve", "approve", "20260102T030405Z-00000000", file)
 
 	s := serve(t, c.file, "--mode=approve")
 	s.token = adminToken

@@ -279,8 +279,8 @@ func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, c
 		}
 	}
 	if c.Approve != "" {
-		err := fmt.Errorf("cannot approve the run: etcd_remediator serve is not running with the state directory %s",
-			cfg.Remediation.StateDir)
+		err := fmt.Errorf("cannot reach etcd_remediator serve to approve the run "+
+			"(is it running as this user and with the state directory %s?)", cfg.Remediation.StateDir)
 		return api, nil, usageError{err}
 	}
 

@@ -229,7 +229,7 @@ func (c clusterStatus) healthProblems() (problems []string) {
 	case c.hasLostQuorum():
 		problems = append(problems, fmt.Sprintf("Cluster %s has lost its quorum", c.Name))
 	case c.Observation.AlarmsErr != nil:
-		problems = append(problems, fmt.Sprintf("Cluster %s: the alarms are unknown: %v", c.Name, c.Observation.AlarmsErr))
+		problems = append(problems, fmt.Sprintf("Cannot read the alarms of cluster %s: %v", c.Name, c.Observation.AlarmsErr))
 	}
 
 	for _, m := range c.Observation.Voters() {

@@ -209,7 +209,7 @@ func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 	addServer(server, func() error { return toolkit.ListenAndServe(server, e.Web, e.Logger) })
 
 	if socket, err := e.listenSocket(); err != nil {
-		e.Logger.Warn("cannot open the Unix socket, so commands such as run, approve and pause cannot reach this process",
+		e.Logger.Warn("cannot open the Unix socket, so commands such as run, approve, and pause cannot reach this process",
 			"err", err)
 	} else {
 		local := e.newServer(true)

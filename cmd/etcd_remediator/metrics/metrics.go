@@ -13,8 +13,9 @@ var (
 	Runs = counter(
 		"runs_total",
 		"Total number of finished runs. The outcome label is succeeded, failed, refused (by a guard), planned "+
-			"(a dry run), nothing_to_do, interrupted (the remediator stopped), awaiting_approval, or expired (not "+
-			"approved in time). The policy label is empty for manual runs without a policy.",
+			"(a dry run), nothing_to_do, interrupted (stopped early), awaiting_approval, or expired (can no longer "+
+			"be approved). A run that needs approval is counted again with its final outcome. The policy label is "+
+			"empty for manual runs without a policy.",
 		"cluster", "policy", "action", "outcome",
 	)
 	Refused = counter(
@@ -53,7 +54,7 @@ var (
 	)
 	Duration = histogram(
 		"duration_seconds",
-		"Duration of runs in seconds, including time spent waiting.",
+		"Duration of runs in seconds. Includes waits between steps, but not the wait before the first step.",
 		"action",
 	)
 	ReclaimedBytes = counter(
@@ -69,7 +70,7 @@ var (
 	BudgetRemaining = gauge(
 		"budget_remaining",
 		"Number of runs left in the policy's daily budget: max_runs_per_day minus the runs that changed the "+
-			"cluster in the last 24 hours.",
+			"cluster in the last 24 hours. Recoveries from NOSPACE do not count.",
 		"cluster", "policy",
 	)
 	BreakerOpen = gauge(
@@ -99,7 +100,8 @@ var (
 	)
 	Leader = gauge(
 		"leader",
-		"Whether this process is allowed to modify a cluster. The value is always 1 if leader election is disabled.",
+		"Whether this replica is the elected leader for at least one cluster. The value is always 1 if leader "+
+			"election is disabled.",
 	)
 	Mode = gauge(
 		"mode",
@@ -125,7 +127,8 @@ var (
 	WebhookAlerts = counter(
 		"webhook_alerts_total",
 		"Total number of alerts received, by status (firing or resolved). The matched label is true if a policy "+
-			"matches the alert, false if none does, or unknown_cluster if a policy matches but the cluster is unknown.",
+			"matches the alert, false if none does, or unknown_cluster if a policy matches but the cluster is "+
+			"unknown or has no valid configuration.",
 		"status", "matched",
 	)
 	WebhookTruncatedAlerts = counter(
