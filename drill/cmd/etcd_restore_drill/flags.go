@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -26,15 +27,15 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-const help = `Tests that an etcd backup can be restored. The drill restores the newest valid snapshot of a backup ` +
+const help = `Tests that an etcd backup can be restored. The drill restores the newest valid snapshot in a backup ` +
 	`store into a temporary directory, starts an etcd member on it, checks its revision and key count, and ` +
 	`cleans up. With --kube-apiserver, it also starts an API server and reads every object. ` +
 	`The result is written to a file for etcd_exporter.
 
 The drill does not connect to any cluster. Only kube-apiserver opens a port, on a loopback address.
 
-Exit status: 0 the drill succeeded, 1 the drill failed (the result file has the reason), 2 the drill could not ` +
-	`run or was interrupted (the result file is unchanged).`
+The exit status is 0 if the drill succeeded, 1 if it failed (the result file has the reason), and 2 if it ` +
+	`could not run or was interrupted (the result file is unchanged).`
 
 // Command names.
 const (
@@ -306,8 +307,8 @@ func (f *flags) selectStore() (config.Backup, error) {
 	}
 
 	if len(selected) != 1 {
-		return config.Backup{}, fmt.Errorf("%d backup stores match: use --cluster and --store to select one of: %s",
-			len(selected), strings.Join(names, ", "))
+		return config.Backup{}, fmt.Errorf("%d backup stores match: use --cluster and --store to select one (configured: %s)",
+			len(selected), cmp.Or(strings.Join(names, ", "), "none"))
 	}
 	return selected[0], nil
 }

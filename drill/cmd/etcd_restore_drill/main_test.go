@@ -206,9 +206,9 @@ func TestErrors(t *testing.T) {
 		{args: []string{work}, want: "--config.file or --snapshot"},
 		{
 			args: []string{work, config},
-			want: "2 backup stores match: use --cluster and --store to select one of: prod/local, prod/offsite",
+			want: "2 backup stores match: use --cluster and --store to select one (configured: prod/local, prod/offsite)",
 		},
-		{args: []string{work, config, "--cluster=nope"}, want: "one of: prod/local"},
+		{args: []string{work, config, "--cluster=nope"}, want: "configured: prod/local"},
 		{args: []string{work, config, "--snapshot=x"}, want: "cannot be used together"},
 		{args: []string{work, config, store, "--timeout=0s"}, want: "--timeout"},
 		{args: []string{work, config, store, "--timeout=1ns"}, want: "exceeded --timeout"},

@@ -158,13 +158,13 @@ func (d *drill) restoreAndCheck(ctx context.Context) error {
 // disarm them just as the drill did.
 func (d *drill) warnAboutAlarms(alarms []string) {
 	for _, alarm := range alarms {
-		d.Log.Warn("the snapshot contains an alarm: after a restore, etcd refuses requests "+
+		d.Log.Warn("the snapshot contains an alarm: after a restore, etcd rejects writes (and reads, for CORRUPT) "+
 			"until you run etcdctl alarm disarm", "alarm", alarm)
 	}
 
 	if slices.Contains(alarms, "CORRUPT") {
-		d.Log.Warn("the members had different data when the snapshot was taken, " +
-			"and the drill cannot tell whether this member had the correct data")
+		d.Log.Warn("etcd had detected inconsistent data before the snapshot was taken, " +
+			"and the drill cannot tell whether the snapshot has the correct data")
 	}
 }
 
@@ -184,7 +184,7 @@ func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 		return nil, d.noValidSnapshotError(report)
 	}
 	if report.Valid.Name != report.Newest.Name {
-		d.Log.Warn("the newest snapshot is not valid or cannot be read, using an older one",
+		d.Log.Warn("the newest snapshot is invalid or cannot be verified, using an older one",
 			"newest", report.Newest.Name, "used", report.Valid.Name)
 	}
 	d.result.Snapshot = report.Valid.Name
@@ -213,12 +213,12 @@ func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
 	case r.Files == 0:
 		return member.Failed("no snapshot in the store")
 	case r.Newest == nil:
-		return errors.New("every snapshot in the store is still being written")
+		return errors.New("every snapshot in the store was modified recently and may be incomplete")
 	}
 
 	d.result.Snapshot = r.Newest.Name
 	if v := r.Newest.Verification; v != nil {
-		return member.Failed("no valid snapshot in the store: %w", v.Problem)
+		return member.Failed("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
 	}
 	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
 }

@@ -134,9 +134,9 @@ func TestAlarms(t *testing.T) {
 			}
 
 			for text, wanted := range map[string]bool{
-				"alarm=NOSPACE":  slices.Contains(alarms, noSpace),
-				"alarm=CORRUPT":  slices.Contains(alarms, corrupt),
-				"different data": slices.Contains(alarms, corrupt),
+				"alarm=NOSPACE":     slices.Contains(alarms, noSpace),
+				"alarm=CORRUPT":     slices.Contains(alarms, corrupt),
+				"inconsistent data": slices.Contains(alarms, corrupt),
 			} {
 				wantCount := 0
 				if wanted {

@@ -230,7 +230,8 @@ func awaitReady(ctx context.Context, client *discovery.DiscoveryClient, path str
 
 	err := wait.PollUntilContextTimeout(ctx, pollInterval, readyTimeout, true, isReady)
 	if err != nil {
-		return fmt.Errorf("kube-apiserver is not ready after %v: %s", readyTimeout, failedChecks.FindAll(body, -1))
+		return fmt.Errorf("kube-apiserver is not ready after %v; failed checks: %s",
+			readyTimeout, failedChecks.FindAll(body, -1))
 	}
 	return nil
 }

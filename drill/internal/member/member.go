@@ -219,7 +219,7 @@ func (m *member) forEachKey(ctx context.Context, start, end []byte, fn func(*mvc
 	for {
 		page, err := m.kv.Range(ctx, next, end, mvcc.RangeOptions{Limit: keysPerPage, Rev: m.result.Revision})
 		if err != nil {
-			return fmt.Errorf("read keys from %q: %w", next, err)
+			return fmt.Errorf("read keys starting at %q: %w", next, err)
 		}
 		for _, kv := range page.KVs {
 			fn(kv)
@@ -248,7 +248,7 @@ func restore(log *zap.Logger, r Request) error {
 		InitialClusterToken: memberName,
 	})
 	if err != nil {
-		return fmt.Errorf("restore: %w", err)
+		return fmt.Errorf("create the data directory: %w", err)
 	}
 
 	if err := os.Remove(r.Snapshot); err != nil {
@@ -305,7 +305,7 @@ func startEtcd(log *zap.Logger, r Request) (*embed.Etcd, error) {
 		return etcd, nil
 	case err = <-etcd.Err():
 	case <-etcd.Server.StopNotify():
-		err = errors.New("the member stopped")
+		err = errors.New("the member stopped before it was ready")
 	}
 	return nil, fmt.Errorf("start the member: %w", err)
 }

@@ -129,7 +129,7 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 
 	switch {
 	case !started:
-		return fmt.Errorf("the child did not start (does main call member.RunIfChild?): %s", reason)
+		return fmt.Errorf("the restore process did not start: %s", reason)
 	case hostAtFault:
 		return fmt.Errorf("%s: %s", r.Stage, reason)
 	default:

@@ -68,7 +68,7 @@ func lock(path string, flags int) (*os.File, error) {
 func (d *Dir) Free() (int64, error) {
 	space, err := disk.Stat(d.Path)
 	if err != nil {
-		return 0, fmt.Errorf("free space of %s: %w", d.Path, err)
+		return 0, fmt.Errorf("read free space of %s: %w", d.Path, err)
 	}
 	return int64(space.FreeBytes), nil
 }
@@ -77,7 +77,7 @@ func (d *Dir) Free() (int64, error) {
 func (d *Dir) Remove() error {
 	err := os.RemoveAll(d.Path)
 	if err != nil {
-		err = fmt.Errorf("%s contains cluster data and must be removed manually: %w", d.Path, err)
+		err = fmt.Errorf("%s may contain cluster data and must be removed manually: %w", d.Path, err)
 	}
 	return errors.Join(err, d.Lock.Close())
 }
