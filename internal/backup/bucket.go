@@ -63,7 +63,7 @@ func newBucket(o config.ObjStore) (*bucket, error) {
 }
 
 func (b *bucket) String() string {
-	return fmt.Sprintf("object store %s/%s", cmp.Or(b.ConfigFile, strings.ToUpper(b.Type)), b.Prefix)
+	return fmt.Sprintf("object store %s (prefix %q)", cmp.Or(b.ConfigFile, strings.ToUpper(b.Type)), b.Prefix)
 }
 
 // configure creates the client, or replaces it if the file's provider settings have changed.

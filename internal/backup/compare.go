@@ -165,7 +165,7 @@ func (h *history) addSample(s sample, retention time.Duration) {
 
 // compare checks a valid snapshot against the cluster's history, given the expected interval between backups.
 func (h *history) compare(f File, interval time.Duration) Comparison {
-	unknown := etcd.Condition{Reason: "no member with a quorum has responded"}
+	unknown := etcd.Condition{Reason: "no healthy member has been seen yet"}
 	c := Comparison{SameCluster: unknown, Current: unknown, DataTime: f.Time}
 	if h.last == nil {
 		return c
@@ -173,7 +173,7 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 
 	c.SameCluster = h.sameCluster(f)
 	if c.SameCluster.Status != etcd.True {
-		c.Current.Reason = "revisions can only be compared within a cluster"
+		c.Current.Reason = "the snapshot is not known to be from this cluster"
 		return c
 	}
 
@@ -197,10 +197,10 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 	wasRecentlyCurrent := next > 0 && f.Time.Sub(h.samples[next-1].at) <= interval
 	switch {
 	case lag > max(interval, clockTolerance):
-		c.Current = contradiction("the snapshot has revision %d, but the cluster had already reached revision %d "+
-			"%s before the file was written: check whether the backup job copies an old file, "+
+		c.Current = contradiction("the snapshot has revision %d, but %s before the file was written, "+
+			"the cluster had already reached revision %d: check whether the backup job copies an old file, "+
 			"or connects to a partitioned member or another cluster",
-			revision, h.samples[next].revision, lag.Round(time.Second))
+			revision, lag.Round(time.Second), h.samples[next].revision)
 	case wasRecentlyCurrent:
 		c.Current = etcd.Condition{Status: etcd.True}
 	default:

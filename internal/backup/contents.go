@@ -71,7 +71,7 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 
 	headers, err := d.readBucketHeaders()
 	if err != nil {
-		return nil, fmt.Errorf("bucket list: %w", err)
+		return nil, fmt.Errorf("read the list of buckets: %w", err)
 	}
 
 	// Without either bucket, this is not an etcd database. If only the key bucket is missing, the database

@@ -337,8 +337,11 @@ func (d *database) readBucketHeaders() (map[string][]byte, error) {
 
 	headers := map[string][]byte{}
 	t := tree{database: d, flags: bucketFlag, visit: func(name, header []byte) error {
-		if len(headers) == maxBuckets || uint64(len(header)) > d.pageSize {
-			return errors.New("too many buckets, or a bucket header is too large")
+		if len(headers) == maxBuckets {
+			return fmt.Errorf("the database has more than %d buckets", maxBuckets)
+		}
+		if uint64(len(header)) > d.pageSize {
+			return errors.New("a bucket header is larger than a page")
 		}
 		headers[string(name)] = bytes.Clone(header)
 		return nil

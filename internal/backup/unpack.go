@@ -56,7 +56,8 @@ const (
 	zip64Size = 0xffffffff
 )
 
-var errNotInArchive = problem(ReasonNotSnapshot, "the archive contains no etcd snapshot")
+var errNotInArchive = problem(ReasonNotSnapshot,
+	"found no etcd snapshot in the archive (only the first %d MiB are searched)", maxArchiveSearchBytes>>20)
 
 // unpack detects the compression and archive formats from the first bytes and sets r.content. A plain
 // snapshot starts with page ID 0 (eight zero bytes), so it cannot be mistaken for any of these formats.
@@ -221,13 +222,15 @@ func nextZipEntry(in *bufio.Reader) (name string, content io.Reader, err error) 
 	isEndKnown := hasSize || isDirectory
 
 	switch {
-	case !encrypted && header.Method == zipDeflated:
+	case encrypted:
+		return "", nil, problem(ReasonFormat, "the zip archive is encrypted and cannot be verified: set verify: false")
+	case header.Method == zipDeflated:
 		return name, flate.NewReader(in), nil
-	case !encrypted && header.Method == zipStored && isEndKnown:
+	case header.Method == zipStored && isEndKnown:
 		return name, io.LimitReader(in, int64(header.StoredSize)), nil
 	}
 	return "", nil, problem(ReasonFormat,
-		"the zip archive is encrypted or uses an unsupported compression method: use another format, or set verify: false")
+		"the zip archive uses an unsupported compression method: use another format, or set verify: false")
 }
 
 // isSnapshotEntry reports whether an archive entry is a snapshot. The database file in a data directory

@@ -55,7 +55,7 @@ func (v *Verification) Warnings(quota int64) []Problem {
 	if slices.Contains(v.Contents.Alarms, etcd.AlarmNoSpace) {
 		warnings = append(warnings, *problem(ReasonNoSpace,
 			"the snapshot contains the NOSPACE alarm, so the restored cluster will reject writes: "+
-				"free space or raise the quota, then run etcdctl alarm disarm"))
+				"compact and defragment the database or raise the quota, then run etcdctl alarm disarm"))
 	}
 
 	if slices.Contains(v.Contents.Alarms, etcd.AlarmCorrupt) {
@@ -164,7 +164,8 @@ func (s *Store) verify(ctx context.Context, f File, v *Verification, progress fu
 	}
 
 	if scratchCopy.err != nil {
-		noScratch := problem(ReasonScratch, "the sha256 is correct, but the file cannot be unpacked: %w", scratchCopy.err)
+		noScratch := problem(ReasonScratch,
+			"the sha256 is correct, but the snapshot cannot be copied to the scratch directory: %w", scratchCopy.err)
 		return cmp.Or[error](checksumErr, noScratch)
 	}
 
@@ -227,12 +228,12 @@ func (v *Verification) checkSizeAndChecksum(header meta, tail []byte) error {
 	matches := bytes.Equal(v.SHA256[:], tail)
 	switch {
 	case v.Size < header.size():
-		return problem(ReasonTruncated, "the file has %d bytes, expected at least %d", v.Size, header.size())
+		return problem(ReasonTruncated, "the snapshot has %d bytes, expected at least %d", v.Size, header.size())
 	case v.Size%sectorSize == 0 && !matches:
 		return problem(ReasonNoChecksum, "no sha256 at the end, so the file is either truncated or a copy of "+
 			"a member's database file: take snapshots with etcdctl snapshot save")
 	case !isCompleteSize(v.Size):
-		return problem(ReasonTruncated, "the file has %d bytes, which is not a valid size for a snapshot", v.Size)
+		return problem(ReasonTruncated, "the snapshot has %d bytes, which is not a valid size", v.Size)
 	case !matches:
 		return problem(ReasonChecksum, "the sha256 is %x..., expected %x...", v.SHA256[:6], tail[:6])
 	}
@@ -243,7 +244,7 @@ func (v *Verification) checkSizeAndChecksum(header meta, tail []byte) error {
 // zero value if that page is damaged.
 func parseFileHeader(data []byte) (meta, error) {
 	if len(data) == 0 {
-		return meta{}, problem(ReasonEmpty, "the file is empty")
+		return meta{}, problem(ReasonEmpty, "the snapshot is empty")
 	}
 
 	// If only the second meta page has the magic number, this is a damaged database, not another kind of file.
