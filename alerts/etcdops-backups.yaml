@@ -97,9 +97,9 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in store {{ $labels.store }} is damaged, belongs to another cluster, or failed its restore drill{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}. kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in store {{ $labels.store }} is damaged or belongs to another cluster, or the last restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}. In that drill, kube-apiserver could not read {{ . | first | value }} of the restored objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
-          summary: "The newest etcd backup is invalid."
+          summary: "An etcd backup is invalid or failed a restore drill."
         expr: |
           min by (cluster, store) (
             last_over_time(etcdops_backup_verified[5m])

@@ -22,7 +22,7 @@ groups:
           severity: "critical"
       - alert: "EtcdMembersDisagree"
         annotations:
-          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are reporting different values for {{ $labels.of }}."
+          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} disagree about the {{ if eq $labels.of \"cluster_id\" }}cluster ID{{ else }}{{ $labels.of }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
           summary: "etcd members disagree about the state of the cluster."
         expr: |
@@ -59,7 +59,7 @@ groups:
         record: "cluster:etcdops_revision:newly_lost"
       - alert: "EtcdRevisionRegressed"
         annotations:
-          description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} decreased by {{ $value | humanize }}, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
+          description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} decreased by at least {{ $value | humanize }}, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
           summary: "The etcd revision has decreased, and clients are missing changes."
         expr: |

@@ -45,7 +45,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
+          description: "The exporter cannot check endpoint {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (reason: {{ $labels.reason }})."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |
@@ -179,7 +179,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus no longer has any metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Prometheus is no longer receiving metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |
@@ -190,7 +190,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus is not scraping etcd's own metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
+          description: "Prometheus is not scraping etcd's own metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors, and watchers cannot fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |

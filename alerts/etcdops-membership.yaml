@@ -6,7 +6,7 @@ groups:
         annotations:
           description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or is failing repeatedly."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
-          summary: "An etcd member is down, unhealthy or restarting repeatedly."
+          summary: "An etcd member is down, unhealthy, or restarting repeatedly."
         expr: |
           avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
           or
@@ -62,7 +62,7 @@ groups:
         annotations:
           description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections in the last 15 minutes. Writes stall during each election."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-          summary: "The etcd leader is changing too often."
+          summary: "etcd leader elections are too frequent."
         expr: |
           cluster:etcdops_elections:increase15m >= 4
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -76,9 +76,9 @@ groups:
           severity: "warning"
       - alert: "EtcdClockSkew"
         annotations:
-          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the clocks of the other members by at least {{ $value | humanizeDuration }}."
+          description: "The clock on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the median of all members by at least {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
-          summary: "The clock of an etcd member is out of sync."
+          summary: "An etcd member's clock is out of sync."
         expr: |
           cluster_member:etcdops_clock_difference:seconds > 1
         for: "10m"
@@ -89,7 +89,7 @@ groups:
         annotations:
           description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-          summary: "An etcd certificate is about to expire."
+          summary: "An etcd certificate is expiring or has expired."
         expr: |
           cluster_certificate:etcdops_seconds_left:min < 7 * 86400
           unless cluster_certificate:etcdops_lifetime_left:ratio > 0.1
@@ -100,7 +100,7 @@ groups:
         annotations:
           description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-          summary: "An etcd certificate is about to expire."
+          summary: "An etcd certificate is expiring or has expired."
         expr: |
           (
             cluster_certificate:etcdops_seconds_left:min < 30 * 86400

@@ -10,7 +10,7 @@ groups:
         record: "cluster:etcd_errors:burning_fast"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing. The availability objective is {{ 0.999 | humanizePercentage }}."
+          description: "{{ $value | humanizePercentage }} of recent requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have failed. The availability objective is {{ 0.999 | humanizePercentage }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests are failing."
         expr: |
@@ -33,7 +33,7 @@ groups:
         record: "cluster:etcd_errors:burning"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either across the cluster or for a single gRPC method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
+          description: "{{ if $value }}{{ $value | humanizePercentage }} of recent requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have failed, either across the cluster or for a single gRPC method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests are failing."
         expr: |
@@ -61,7 +61,7 @@ groups:
         record: "cluster_member:etcdops_request_seconds:slow"
       - alert: "EtcdRequestsSlow"
         annotations:
-          description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}are taking {{ $value | humanizeDuration }}{{ else }}are often slow. etcd is reporting many slow applies or slow read indexes{{ end }}."
+          description: "Some requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}are taking {{ $value | humanizeDuration }} or longer{{ else }}are slow. etcd is reporting many slow applies or slow read indexes{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRequestsSlow.md"
           summary: "etcd requests are slow."
         expr: |
@@ -78,7 +78,7 @@ groups:
         annotations:
           description: "The 99th percentile disk write latency on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md"
-          summary: "The disk of an etcd member is slow."
+          summary: "An etcd member has a slow disk."
         expr: |
           cluster_member:etcd_wal_fsync_seconds:p99 > 0.5
           or

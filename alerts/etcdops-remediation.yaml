@@ -61,7 +61,7 @@ groups:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "Runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} freed almost no space. The policy is suspended until an operator resumes it."
+          description: "The last two runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} freed less than a tenth of the expected space. The policy is suspended until an operator resumes it."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
           summary: "An automated etcd remediation is having no effect."
         expr: |

@@ -6,7 +6,7 @@ groups:
         annotations:
           description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-          summary: "The etcd database is full and all writes are failing."
+          summary: "The etcd database is full and writes are being rejected."
         expr: |
           max by (cluster, member) (
             etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off

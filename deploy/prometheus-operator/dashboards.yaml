@@ -87,7 +87,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The status is one of:\n\n- **down**: No member is healthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is about to fire.\n- **no alerts**: Only API server metrics are available.\n",
+          "description": "The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: Only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -530,7 +530,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Age of the newest valid backup. With several backup stores, the store with the oldest such backup is shown.",
+          "description": "Age of the newest valid backup. With several backup stores, the one that is furthest behind is shown.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1742,7 +1742,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Request rate over five minutes, excluding streams and administrative requests.",
+              "description": "Request rate over five minutes, excluding streams, administrative requests, and client errors.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2457,7 +2457,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Whether members agree on the leader, the member list and the cluster ID. Data is compared only if the hash collector is enabled. Alerts: EtcdMembersDisagree, EtcdDataInconsistent.",
+              "description": "Whether members agree on the leader, the member list, and the cluster ID. Data is compared only if the hash collector is enabled. Alerts: EtcdMembersDisagree, EtcdDataInconsistent.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2553,7 +2553,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Rate of committed, applied and failed proposals. A member that applies fewer proposals than it commits is falling behind.",
+              "description": "Rate of committed, applied, and failed proposals. A member that applies fewer proposals than it commits is falling behind.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2714,7 +2714,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Elections, leader changes and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.",
+              "description": "Elections, leader changes, and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3539,7 +3539,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Resident memory and the lowest known memory limit. Alert: EtcdMemoryHigh.",
+              "description": "Resident memory and the lowest known memory limit. The database size is added to GOMEMLIMIT, which does not cover the memory-mapped file. Alert: EtcdMemoryHigh.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3766,7 +3766,7 @@ data:
               "type": "timeseries"
             }
           ],
-          "title": "Memory, CPU and file descriptors",
+          "title": "Memory, CPU, and file descriptors",
           "type": "row"
         },
         {
@@ -3784,7 +3784,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Endpoints that the exporter checks. TLS, authentication and DNS failures count as monitoring problems, not as member failures. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.",
+              "description": "Endpoints that the exporter checks. TLS, authentication, and DNS failures count as monitoring problems, not as member failures. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4910,7 +4910,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Time to restore a backup, as measured by restore drills in the last 12 weeks. The time covers downloading and restoring the snapshot and starting etcd, plus starting kube-apiserver if the drill uses it.",
+              "description": "Time to restore a backup, as measured by restore drills in the last 12 weeks. The time covers downloading, verifying, and restoring the snapshot, and then starting etcd and, if the drill uses it, kube-apiserver.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -5208,7 +5208,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: No member is healthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is about to fire.\n- **no alerts**: Only API server metrics are available.\n",
+          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: Only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
           "fieldConfig": {
             "defaults": {
               "color": {

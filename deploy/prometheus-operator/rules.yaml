@@ -1217,9 +1217,9 @@ spec:
             severity: "warning"
         - alert: "EtcdBackupInvalid"
           annotations:
-            description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in store {{ $labels.store }} is damaged, belongs to another cluster, or failed its restore drill{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}. kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+            description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in store {{ $labels.store }} is damaged or belongs to another cluster, or the last restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}. In that drill, kube-apiserver could not read {{ . | first | value }} of the restored objects{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
-            summary: "The newest etcd backup is invalid."
+            summary: "An etcd backup is invalid or failed a restore drill."
           expr: |
             min by (cluster, store) (
               last_over_time(etcdops_backup_verified[5m])
@@ -1257,7 +1257,7 @@ spec:
             severity: "critical"
         - alert: "EtcdMembersDisagree"
           annotations:
-            description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are reporting different values for {{ $labels.of }}."
+            description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} disagree about the {{ if eq $labels.of \"cluster_id\" }}cluster ID{{ else }}{{ $labels.of }}{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
             summary: "etcd members disagree about the state of the cluster."
           expr: |
@@ -1296,7 +1296,7 @@ spec:
           record: "cluster:etcdops_revision:newly_lost"
         - alert: "EtcdRevisionRegressed"
           annotations:
-            description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} decreased by {{ $value | humanize }}, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
+            description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} decreased by at least {{ $value | humanize }}, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
             summary: "The etcd revision has decreased, and clients are missing changes."
           expr: |
@@ -1352,7 +1352,7 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
-            description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
+            description: "The exporter cannot check endpoint {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (reason: {{ $labels.reason }})."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "etcd monitoring is degraded."
           expr: |
@@ -1496,7 +1496,7 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
-            description: "Prometheus no longer has any metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+            description: "Prometheus is no longer receiving metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "etcd monitoring is degraded."
           expr: |
@@ -1508,7 +1508,7 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
-            description: "Prometheus is not scraping etcd's own metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
+            description: "Prometheus is not scraping etcd's own metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors, and watchers cannot fire."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "etcd monitoring is degraded."
           expr: |
@@ -1533,7 +1533,7 @@ spec:
           annotations:
             description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or is failing repeatedly."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
-            summary: "An etcd member is down, unhealthy or restarting repeatedly."
+            summary: "An etcd member is down, unhealthy, or restarting repeatedly."
           expr: |
             avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
             or
@@ -1592,7 +1592,7 @@ spec:
           annotations:
             description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections in the last 15 minutes. Writes stall during each election."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-            summary: "The etcd leader is changing too often."
+            summary: "etcd leader elections are too frequent."
           expr: |
             cluster:etcdops_elections:increase15m >= 4
             unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -1607,9 +1607,9 @@ spec:
             severity: "warning"
         - alert: "EtcdClockSkew"
           annotations:
-            description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the clocks of the other members by at least {{ $value | humanizeDuration }}."
+            description: "The clock on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the median of all members by at least {{ $value | humanizeDuration }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
-            summary: "The clock of an etcd member is out of sync."
+            summary: "An etcd member's clock is out of sync."
           expr: |
             cluster_member:etcdops_clock_difference:seconds > 1
           for: "10m"
@@ -1621,7 +1621,7 @@ spec:
           annotations:
             description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-            summary: "An etcd certificate is about to expire."
+            summary: "An etcd certificate is expiring or has expired."
           expr: |
             cluster_certificate:etcdops_seconds_left:min < 7 * 86400
             unless cluster_certificate:etcdops_lifetime_left:ratio > 0.1
@@ -1633,7 +1633,7 @@ spec:
           annotations:
             description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-            summary: "An etcd certificate is about to expire."
+            summary: "An etcd certificate is expiring or has expired."
           expr: |
             (
               cluster_certificate:etcdops_seconds_left:min < 30 * 86400
@@ -1655,7 +1655,7 @@ spec:
           record: "cluster:etcd_errors:burning_fast"
         - alert: "EtcdErrorBudgetBurn"
           annotations:
-            description: "{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing. The availability objective is {{ 0.999 | humanizePercentage }}."
+            description: "{{ $value | humanizePercentage }} of recent requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have failed. The availability objective is {{ 0.999 | humanizePercentage }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
             summary: "Too many etcd requests are failing."
           expr: |
@@ -1679,7 +1679,7 @@ spec:
           record: "cluster:etcd_errors:burning"
         - alert: "EtcdErrorBudgetBurn"
           annotations:
-            description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either across the cluster or for a single gRPC method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
+            description: "{{ if $value }}{{ $value | humanizePercentage }} of recent requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have failed, either across the cluster or for a single gRPC method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
             summary: "Too many etcd requests are failing."
           expr: |
@@ -1708,7 +1708,7 @@ spec:
           record: "cluster_member:etcdops_request_seconds:slow"
         - alert: "EtcdRequestsSlow"
           annotations:
-            description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}are taking {{ $value | humanizeDuration }}{{ else }}are often slow. etcd is reporting many slow applies or slow read indexes{{ end }}."
+            description: "Some requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}are taking {{ $value | humanizeDuration }} or longer{{ else }}are slow. etcd is reporting many slow applies or slow read indexes{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRequestsSlow.md"
             summary: "etcd requests are slow."
           expr: |
@@ -1726,7 +1726,7 @@ spec:
           annotations:
             description: "The 99th percentile disk write latency on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is {{ $value | humanizeDuration }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md"
-            summary: "The disk of an etcd member is slow."
+            summary: "An etcd member has a slow disk."
           expr: |
             cluster_member:etcd_wal_fsync_seconds:p99 > 0.5
             or
@@ -1803,7 +1803,7 @@ spec:
           annotations:
             description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-            summary: "The etcd database is full and all writes are failing."
+            summary: "The etcd database is full and writes are being rejected."
           expr: |
             max by (cluster, member) (
               etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off

@@ -162,13 +162,13 @@ function(config) [
     'for': '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The newest etcd backup is invalid.',
+      summary: 'An etcd backup is invalid or failed a restore drill.',
       description: (
-        'The newest backup of cluster %(clusterName)s in store {{ $labels.store }} is damaged, '
-        + 'belongs to another cluster, or failed its restore drill'
+        'The newest backup of cluster %(clusterName)s in store {{ $labels.store }} is damaged '
+        + 'or belongs to another cluster, or the last restore drill failed'
         + '{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s} '
         + 'unless on (%(targetLabels)s, store) instance_store:etcdops_drill:superseded)) > 0` $labels.%(clusterLabel)s $labels.store | query }}'
-        + '. kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.'
+        + '. In that drill, kube-apiserver could not read {{ . | first | value }} of the restored objects{{ end }}.'
       ) % config,
     },
   },

@@ -48,7 +48,7 @@ function(config) [
     labels: { severity: 'critical' },
     annotations: {
       summary: 'etcd members disagree about the state of the cluster.',
-      description: 'Members of cluster %(clusterName)s are reporting different values for {{ $labels.of }}.' % config,
+      description: 'Members of cluster %(clusterName)s disagree about the {{ if eq $labels.of "cluster_id" }}cluster ID{{ else }}{{ $labels.of }}{{ end }}.' % config,
     },
   },
   {
@@ -102,7 +102,7 @@ function(config) [
     annotations: {
       summary: 'The etcd revision has decreased, and clients are missing changes.',
       description: (
-        'The revision of cluster %(clusterName)s decreased by {{ $value | humanize }}, probably because the cluster was restored without a revision bump. '
+        'The revision of cluster %(clusterName)s decreased by at least {{ $value | humanize }}, probably because the cluster was restored without a revision bump. '
         + 'Clients with open watches, such as Kubernetes components, will miss changes until they are restarted.'
       ) % config,
     },

@@ -79,7 +79,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'etcd monitoring is degraded.',
-      description: 'The exporter cannot connect to {{ $labels.url }} of cluster %(clusterName)s ({{ $labels.reason }} error), so it cannot check that member.' % config,
+      description: 'The exporter cannot check endpoint {{ $labels.url }} of cluster %(clusterName)s (reason: {{ $labels.reason }}).' % config,
     },
   },
   {
@@ -251,7 +251,7 @@ function(config) [
     labels: { severity: 'warning', reason: 'targets' },
     annotations: {
       summary: 'etcd monitoring is degraded.',
-      description: 'Prometheus no longer has any metrics for cluster %(clusterName)s.' % config,
+      description: 'Prometheus is no longer receiving metrics for cluster %(clusterName)s.' % config,
     },
   },
 ] + if !config.groups.performance then [] else [
@@ -277,7 +277,7 @@ function(config) [
       summary: 'etcd monitoring is degraded.',
       description: (
         "Prometheus is not scraping etcd's own metrics for cluster %(clusterName)s, "
-        + 'so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire.'
+        + 'so the alerts on failed requests, peers, slow disks, memory, file descriptors, and watchers cannot fire.'
       ) % config,
     },
   },

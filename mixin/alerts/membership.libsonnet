@@ -21,7 +21,7 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'An etcd member is down, unhealthy or restarting repeatedly.',
+      summary: 'An etcd member is down, unhealthy, or restarting repeatedly.',
       description: 'Member {{ $labels.member }} of cluster %(clusterName)s is down, has no leader, or is failing repeatedly.' % config,
     },
   },
@@ -87,7 +87,7 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The etcd leader is changing too often.',
+      summary: 'etcd leader elections are too frequent.',
       description: 'Cluster %(clusterName)s had {{ $value }} elections in the last 15 minutes. Writes stall during each election.' % config,
     },
   },
@@ -101,8 +101,8 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The clock of an etcd member is out of sync.',
-      description: 'The clock of member {{ $labels.member }} of cluster %(clusterName)s differs from the clocks of the other members by at least {{ $value | humanizeDuration }}.' % config,
+      summary: "An etcd member's clock is out of sync.",
+      description: 'The clock on member {{ $labels.member }} of cluster %(clusterName)s differs from the median of all members by at least {{ $value | humanizeDuration }}.' % config,
     },
   },
   {
@@ -115,7 +115,7 @@ function(config) [
     'for': '5m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'An etcd certificate is about to expire.',
+      summary: 'An etcd certificate is expiring or has expired.',
       description: (
         'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s '
         + '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
@@ -136,7 +136,7 @@ function(config) [
     'for': '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'An etcd certificate is about to expire.',
+      summary: 'An etcd certificate is expiring or has expired.',
       description: (
         'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s '
         + '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'

@@ -30,7 +30,7 @@ function(config) [
     annotations: {
       summary: 'Too many etcd requests are failing.',
       description: (
-        '{{ $value | humanizePercentage }} of requests to cluster %(clusterName)s are failing. '
+        '{{ $value | humanizePercentage }} of recent requests to cluster %(clusterName)s have failed. '
         + 'The availability objective is {{ %(errorBudgetTarget)s | humanizePercentage }}.'
       ) % config,
     },
@@ -63,7 +63,7 @@ function(config) [
     annotations: {
       summary: 'Too many etcd requests are failing.',
       description: (
-        '{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster %(clusterName)s are failing, '
+        '{{ if $value }}{{ $value | humanizePercentage }} of recent requests to cluster %(clusterName)s have failed, '
         + 'either across the cluster or for a single gRPC method on one member. '
         + 'The availability objective is {{ %(errorBudgetTarget)s | humanizePercentage }}'
         + '{{ else }}More than %(proposalsFailed)s raft proposals per second are failing on a member of cluster %(clusterName)s{{ end }}.'
@@ -105,9 +105,9 @@ function(config) [
     annotations: {
       summary: 'etcd requests are slow.',
       description: (
-        'Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
-        + '{{ if $value }}are taking {{ $value | humanizeDuration }}'
-        + '{{ else }}are often slow. etcd is reporting many slow applies or slow read indexes{{ end }}.'
+        'Some requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
+        + '{{ if $value }}are taking {{ $value | humanizeDuration }} or longer'
+        + '{{ else }}are slow. etcd is reporting many slow applies or slow read indexes{{ end }}.'
       ) % config,
     },
   },
@@ -125,7 +125,7 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The disk of an etcd member is slow.',
+      summary: 'An etcd member has a slow disk.',
       description: 'The 99th percentile disk write latency on member {{ $labels.member }} of cluster %(clusterName)s is {{ $value | humanizeDuration }}.' % config,
     },
   },

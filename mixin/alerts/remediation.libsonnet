@@ -95,7 +95,7 @@ function(config) [
     labels: { severity: 'warning', reason: 'no_effect' },
     annotations: {
       summary: 'An automated etcd remediation is having no effect.',
-      description: 'Runs of policy {{ $labels.policy }} on cluster %(clusterName)s freed almost no space. The policy is suspended until an operator resumes it.' % config,
+      description: 'The last two runs of policy {{ $labels.policy }} on cluster %(clusterName)s freed less than a tenth of the expected space. The policy is suspended until an operator resumes it.' % config,
     },
   },
   {

@@ -19,7 +19,7 @@ function(config) [
     keep_firing_for: '1m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'The etcd database is full and all writes are failing.',
+      summary: 'The etcd database is full and writes are being rejected.',
       description: (
         '{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster %(clusterName)s has reached its quota. '
         + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'

@@ -86,7 +86,7 @@ function(config, d)
     ),
     d.stat(
       title='Backup age',
-      description='Age of the newest valid backup. With several backup stores, the store with the oldest such backup is shown.',
+      description='Age of the newest valid backup. With several backup stores, the one that is furthest behind is shown.',
       expr='max(%(backupAge)s)' % q,
       unit='s',
       mappings=q.neverWords,
@@ -217,7 +217,7 @@ function(config, d)
   local requests = [
     d.graph(
       title='Requests by method',
-      description='Request rate over five minutes, excluding streams and administrative requests.',
+      description='Request rate over five minutes, excluding streams, administrative requests, and client errors.',
       queries=[{ legend: '{{grpc_method}}', expr: 'sum by (grpc_method) (cluster_member_method:etcd_requests:increase5m{%(chosen)s}) / 300' % q }],
       unit='reqps',
       empty="needs etcd's own metrics",
@@ -313,7 +313,7 @@ function(config, d)
     ),
     d.timeline(
       title='Member agreement',
-      description='Whether members agree on the leader, the member list and the cluster ID. Data is compared only if the hash collector is enabled. Alerts: EtcdMembersDisagree, EtcdDataInconsistent.',
+      description='Whether members agree on the leader, the member list, and the cluster ID. Data is compared only if the hash collector is enabled. Alerts: EtcdMembersDisagree, EtcdDataInconsistent.',
       queries=[
         {
           legend: '{{of}}',
@@ -329,7 +329,7 @@ function(config, d)
     ),
     d.graph(
       title='Raft proposals',
-      description='Rate of committed, applied and failed proposals. A member that applies fewer proposals than it commits is falling behind.',
+      description='Rate of committed, applied, and failed proposals. A member that applies fewer proposals than it commits is falling behind.',
       queries=[
         { legend: '{{member}} committed', expr: etcd('rate(etcd_server_proposals_committed_total{%(etcdSelector)s}[$__rate_interval])' % q) },
         { legend: '{{member}} applied', expr: etcd('rate(etcd_server_proposals_applied_total{%(etcdSelector)s}[$__rate_interval])' % q) },
@@ -347,7 +347,7 @@ function(config, d)
     ),
     d.graph(
       title='Elections',
-      description='Elections, leader changes and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.',
+      description='Elections, leader changes, and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.',
       queries=[
         { legend: 'elections in 15 minutes', expr: 'cluster:etcdops_elections:increase15m{%(chosen)s}' % q },
         { legend: 'restarts in 15 minutes', expr: 'sum(cluster_member:etcd_restarts:increase15m{%(chosen)s})' % q },
@@ -463,7 +463,7 @@ function(config, d)
   local process = [
     d.graph(
       title='Memory',
-      description='Resident memory and the lowest known memory limit. Alert: EtcdMemoryHigh.',
+      description='Resident memory and the lowest known memory limit. The database size is added to GOMEMLIMIT, which does not cover the memory-mapped file. Alert: EtcdMemoryHigh.',
       queries=[
         { legend: '{{member}}', expr: 'cluster_member:etcd_memory_bytes:max{%(chosen)s}' % q },
         { legend: '{{member}} limit', expr: 'cluster_member:etcd_memory_limit_bytes:min{%(chosen)s}' % q },
@@ -495,7 +495,7 @@ function(config, d)
   local endpoints = [
     d.table(
       title='Endpoints',
-      description='Endpoints that the exporter checks. TLS, authentication and DNS failures count as monitoring problems, not as member failures. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.',
+      description='Endpoints that the exporter checks. TLS, authentication, and DNS failures count as monitoring problems, not as member failures. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.',
       columns=[
         { title: 'Member', label: 'member' },
         { title: 'URL', label: 'url', width: 200 },
@@ -605,7 +605,7 @@ function(config, d)
     ),
     d.graph(
       title='Recovery time',
-      description='Time to restore a backup, as measured by restore drills in the last 12 weeks. The time covers downloading and restoring the snapshot and starting etcd, plus starting kube-apiserver if the drill uses it.',
+      description='Time to restore a backup, as measured by restore drills in the last 12 weeks. The time covers downloading, verifying, and restoring the snapshot, and then starting etcd and, if the drill uses it, kube-apiserver.',
       queries=[{
         legend: '{{store}}: {{phase}}',
         expr: 'max by (store, phase) (%s)' % newest('drill', 'etcdops_backup_restore_drill_recovery_seconds'),
@@ -654,7 +654,7 @@ function(config, d)
       d.row('Raft and peers', raft),
       d.row('Database and disk', storage),
       d.row('Keys', keyspace),
-      d.row('Memory, CPU and file descriptors', process),
+      d.row('Memory, CPU, and file descriptors', process),
       d.row('Endpoints and certificates (with the exporter)', endpoints),
       d.row('Backups (with a backup store)', backups),
       d.row('Writers (with --collector.writers)', writers),

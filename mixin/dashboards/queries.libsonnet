@@ -106,13 +106,14 @@ function(config, d, chosen) config {
   statusHelp: |||
     The status is one of:
 
-    - **down**: No member is healthy.
+    - **down**: All members are unhealthy.
     - **critical**: An alarm is active or a critical alert is firing.
     - **degraded**: A member is unhealthy.
     - **unknown**: The health of a member is not known.
     - **warning**: A warning alert is firing.
-    - **pending**: An alert is about to fire.
+    - **pending**: An alert is pending, but not yet firing.
     - **no alerts**: Only API server metrics are available.
+    - **healthy**: All members are healthy, and no alert is firing or pending.
   |||,
 
   // Adds a `subject` label to alerts, which names the affected member, resource or other object.

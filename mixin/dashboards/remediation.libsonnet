@@ -36,7 +36,7 @@ function(config, d)
     ),
     d.stat(
       title='Last heartbeat',
-      description='Longest time that any remediator replica has gone without a heartbeat. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
+      description='Time since the last heartbeat on the remediator replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
       expr=|||
         %(never)d * group(
           etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} == 0
@@ -72,7 +72,7 @@ function(config, d)
     ),
     d.table(
       title='Policies',
-      description='State of each policy on each cluster. Policies with a firing alert are listed first.',
+      description='State of each policy on each cluster. Policies with a firing alert are listed first. Refusals and remaining runs are based on the last 24 hours, not the calendar day.',
       columns=[
         { title: 'Cluster', label: config.clusterLabel, links: [d.toDetails] },
         { title: 'Policy', label: 'policy' },
@@ -140,7 +140,7 @@ function(config, d)
     ) + d.bars(),
     d.graph(
       title='Reclaimable quota',
-      description='The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is the EtcdFragmented threshold.',
+      description='The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is one of the EtcdFragmented thresholds.',
       queries=[{ legend: '{{name}} {{member}}', expr: q.top(q.named('cluster_member:etcdops_quota:reclaimable{%(chosen)s}' % q, ['member'])) }],
       unit='percentunit',
       thresholds=d.above(config.fragmentedQuota),

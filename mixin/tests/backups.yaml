@@ -64,18 +64,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'local'}
             exp_annotations:
-              summary: The newest etcd backup is invalid.
-              description: 'The newest backup of cluster prod in store local is damaged, belongs to another cluster, or failed its restore drill.'
+              summary: An etcd backup is invalid or failed a restore drill.
+              description: 'The newest backup of cluster prod in store local is damaged or belongs to another cluster, or the last restore drill failed.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'keys'}
             exp_annotations:
-              summary: The newest etcd backup is invalid.
-              description: 'The newest backup of cluster prod in store keys is damaged, belongs to another cluster, or failed its restore drill. kube-apiserver cannot read 4 of its objects.'
+              summary: An etcd backup is invalid or failed a restore drill.
+              description: 'The newest backup of cluster prod in store keys is damaged or belongs to another cluster, or the last restore drill failed. In that drill, kube-apiserver could not read 4 of the restored objects.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'remote'}
             exp_annotations:
-              summary: The newest etcd backup is invalid.
-              description: 'The newest backup of cluster prod in store remote is damaged, belongs to another cluster, or failed its restore drill.'
+              summary: An etcd backup is invalid or failed a restore drill.
+              description: 'The newest backup of cluster prod in store remote is damaged or belongs to another cluster, or the last restore drill failed.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
 
   - name: without verification the newest file counts; with it, a damaged one does not

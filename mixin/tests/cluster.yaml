@@ -110,17 +110,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379', reason: 'tls'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: 'The exporter cannot connect to https://10.0.0.1:2379 of cluster prod (tls error), so it cannot check that member.'
+              description: 'The exporter cannot check endpoint https://10.0.0.1:2379 of cluster prod (reason: tls).'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.2:2379', reason: 'tls'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: 'The exporter cannot connect to https://10.0.0.2:2379 of cluster prod (tls error), so it cannot check that member.'
+              description: 'The exporter cannot check endpoint https://10.0.0.2:2379 of cluster prod (reason: tls).'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.3:2379', reason: 'tls'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: 'The exporter cannot connect to https://10.0.0.3:2379 of cluster prod (tls error), so it cannot check that member.'
+              description: 'The exporter cannot check endpoint https://10.0.0.3:2379 of cluster prod (reason: tls).'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: two exporters see different leaders, briefly and permanently
@@ -138,7 +138,7 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod', of: 'leader'}
             exp_annotations:
               summary: etcd members disagree about the state of the cluster.
-              description: 'Members of cluster prod are reporting different values for leader.'
+              description: 'Members of cluster prod disagree about the leader.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md
 
   - name: the CORRUPT alarm, and different hashes
@@ -178,6 +178,6 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
               summary: 'The etcd revision has decreased, and clients are missing changes.'
-              description: The revision of cluster prod decreased by 5.95k, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted.
+              description: The revision of cluster prod decreased by at least 5.95k, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md
       - {eval_time: 320m, alertname: EtcdRevisionRegressed}

@@ -90,7 +90,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'etcd_metrics'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: Prometheus is not scraping etcd's own metrics for cluster prod, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire.
+              description: Prometheus is not scraping etcd's own metrics for cluster prod, so the alerts on failed requests, peers, slow disks, memory, file descriptors, and watchers cannot fire.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: all metrics are present

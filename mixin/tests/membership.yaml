@@ -19,7 +19,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              summary: An etcd member is down, unhealthy, or restarting repeatedly.
               description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
@@ -46,7 +46,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              summary: An etcd member is down, unhealthy, or restarting repeatedly.
               description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
       - eval_time: 60m
@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              summary: An etcd member is down, unhealthy, or restarting repeatedly.
               description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
@@ -69,7 +69,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              summary: An etcd member is down, unhealthy, or restarting repeatedly.
               description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
@@ -108,7 +108,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: The etcd leader is changing too often.
+              summary: etcd leader elections are too frequent.
               description: Cluster prod had 4 elections in the last 15 minutes. Writes stall during each election.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md
 
@@ -127,8 +127,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.3:2379'}
             exp_annotations:
-              summary: The clock of an etcd member is out of sync.
-              description: The clock of member https://10.0.0.3:2379 of cluster prod differs from the clocks of the other members by at least 29.8s.
+              summary: An etcd member's clock is out of sync.
+              description: The clock on member https://10.0.0.3:2379 of cluster prod differs from the median of all members by at least 29.8s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md
       - eval_time: 30m
         alertname: EtcdMonitoringDegraded
@@ -152,21 +152,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', role: 'server', url: 'https://10.0.0.1:2379', subject: 'CN=a'}
             exp_annotations:
-              summary: An etcd certificate is about to expire.
+              summary: An etcd certificate is expiring or has expired.
               description: The server certificate CN=a at https://10.0.0.1:2379 of cluster prod expires in 4d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           - exp_labels: {severity: 'warning', cluster: 'prod', role: 'server', url: 'https://10.0.0.1:2379', subject: 'CN=a'}
             exp_annotations:
-              summary: An etcd certificate is about to expire.
+              summary: An etcd certificate is expiring or has expired.
               description: The server certificate CN=a at https://10.0.0.1:2379 of cluster prod expires in 4d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           - exp_labels: {severity: 'warning', cluster: 'prod', role: 'client', subject: 'CN=exporter'}
             exp_annotations:
-              summary: An etcd certificate is about to expire.
+              summary: An etcd certificate is expiring or has expired.
               description: The client certificate CN=exporter of cluster prod expires in 19d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           - exp_labels: {severity: 'warning', cluster: 'prod', role: 'issuer', subject: 'CN=ca'}
             exp_annotations:
-              summary: An etcd certificate is about to expire.
+              summary: An etcd certificate is expiring or has expired.
               description: The issuer certificate CN=ca of cluster prod expires in 99d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md

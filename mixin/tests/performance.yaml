@@ -34,22 +34,22 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod', etcd_job: 'etcd'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 5% of requests to cluster prod in job etcd are failing. The availability objective is 99.9%.
+              description: 5% of recent requests to cluster prod in job etcd have failed. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'prod', etcd_job: 'etcd'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 5% of requests to cluster prod in job etcd are failing, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
+              description: 5% of recent requests to cluster prod in job etcd have failed, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'dev', etcd_job: 'etcd'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 0.7% of requests to cluster dev in job etcd are failing, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
+              description: 0.7% of recent requests to cluster dev in job etcd have failed, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'full'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 99.89% of requests to cluster full are failing, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
+              description: 99.89% of recent requests to cluster full have failed, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
 
   - name: 'a slow disk in prod: the WAL; in dev: the database'
@@ -73,12 +73,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: '10.0.0.1:2379', etcd_job: 'etcd'}
             exp_annotations:
-              summary: The disk of an etcd member is slow.
+              summary: An etcd member has a slow disk.
               description: The 99th percentile disk write latency on member 10.0.0.1:2379 of cluster prod in job etcd is 934.4ms.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md
           - exp_labels: {severity: 'warning', cluster: 'dev', member: '10.0.0.1:2379', etcd_job: 'etcd'}
             exp_annotations:
-              summary: The disk of an etcd member is slow.
+              summary: An etcd member has a slow disk.
               description: The 99th percentile disk write latency on member 10.0.0.1:2379 of cluster dev in job etcd is 934.4ms.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md
 

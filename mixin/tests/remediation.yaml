@@ -109,7 +109,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'no_effect', policy: 'c'}
             exp_annotations:
               summary: An automated etcd remediation is having no effect.
-              description: Runs of policy c on cluster prod freed almost no space. The policy is suspended until an operator resumes it.
+              description: The last two runs of policy c on cluster prod freed less than a tenth of the expected space. The policy is suspended until an operator resumes it.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
       - eval_time: 100m
         alertname: EtcdRemediationFailed
@@ -117,7 +117,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'no_effect', policy: 'c'}
             exp_annotations:
               summary: An automated etcd remediation is having no effect.
-              description: Runs of policy c on cluster prod freed almost no space. The policy is suspended until an operator resumes it.
+              description: The last two runs of policy c on cluster prod freed less than a tenth of the expected space. The policy is suspended until an operator resumes it.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'stuck', action: 'compact'}
             exp_annotations:

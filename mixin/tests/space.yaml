@@ -35,7 +35,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: 'The etcd database is full and all writes are failing.'
+              summary: 'The etcd database is full and writes are being rejected.'
               description: Member a of cluster prod has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md
       - eval_time: 70m

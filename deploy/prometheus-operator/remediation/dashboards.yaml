@@ -165,7 +165,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Longest time that any remediator replica has gone without a heartbeat. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
+          "description": "Time since the last heartbeat on the remediator replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -418,7 +418,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "State of each policy on each cluster. Policies with a firing alert are listed first.",
+          "description": "State of each policy on each cluster. Policies with a firing alert are listed first. Refusals and remaining runs are based on the last 24 hours, not the calendar day.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1007,7 +1007,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is the EtcdFragmented threshold.",
+          "description": "The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is one of the EtcdFragmented thresholds.",
           "fieldConfig": {
             "defaults": {
               "color": {
