@@ -135,6 +135,8 @@ test: unit test-rules bin/etcd_remediator $(JSONNET) ## Run the unit tests, the 
 	@$(call go_test,quick) $(E2EFLAGS) -run='$(QUICK_TESTS)' $(QUICK_PACKAGES)
 	@for name in $$(grep ^Test test/quick.txt); do \
 		grep -qF "\"Test\":\"$$name\"" bin/test-quick.json || { echo "$$name is listed in test/quick.txt, but does not exist"; exit 1; }; \
+		definitions=$$(grep -rl --include='*_test.go' "^func $${name%%/*}(" test drill | wc -l); \
+		((definitions == 1)) || { echo "Several packages define $$name, and make test-all would skip all of them: rename one"; exit 1; }; \
 	done
 	@echo 'Summary of make test:'
 	@$(call summary,unit quick)

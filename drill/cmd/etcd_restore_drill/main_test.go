@@ -188,8 +188,8 @@ func TestFile(t *testing.T) {
 	}
 }
 
-// TestErrors checks that a drill that cannot run prints a single line and writes no result.
-func TestErrors(t *testing.T) {
+// TestInvalidInput checks that a drill that cannot run prints a single line and writes no result.
+func TestInvalidInput(t *testing.T) {
 	s := newTestDir(t)
 	config := "--config.file=" + s.path("etcdops.yml")
 	work := "--directory=" + s.path("work")
