@@ -10,10 +10,11 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # The tests take etcd 3.4 from Debian 12. --init reaps the processes that they kill.
+    # The tests take etcd 3.4 from Debian 12. --init reaps the processes that they kill, and
+    # --privileged lets them mount a small file system.
     container:
       image: golang:1.26-bookworm
-      options: --init
+      options: --init --privileged
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4

@@ -4,6 +4,7 @@ package deploy
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdops/etcdops/test/need"
 	"helm.sh/helm/v3/pkg/chart/loader"
 )
 
@@ -181,7 +183,7 @@ func testPackageLifecycle(t *testing.T, dpkg, releaseDir string) {
 	const name = "etcd_restore_drill"
 	hostTool(t, "systemd-sysusers")
 	if os.Geteuid() != 0 {
-		t.Skip("dpkg --root requires root")
+		need.Tool(t, errors.New("dpkg --root requires root"))
 	}
 
 	dir := t.TempDir()

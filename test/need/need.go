@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package need decides what happens to a test whose tools are not installed.
+// Package need decides what happens to a test whose tools or privileges are missing.
 package need
 
 import (

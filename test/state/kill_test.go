@@ -19,6 +19,7 @@ import (
 
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/state"
+	"github.com/etcdops/etcdops/test/need"
 )
 
 // childDirEnv is the environment variable that makes the test binary write to a state directory instead of
@@ -137,7 +138,7 @@ func writeAndKill(t *testing.T, dir string, after int) (pid int, stored []string
 func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=512k"); err != nil {
-		t.Skipf("cannot mount a small disk: %v", err)
+		need.Tool(t, fmt.Errorf("mount a small disk, which requires root: %w", err))
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
 
