@@ -123,7 +123,7 @@ linters:
             - "!${config-path}/remediate/**"
             - "!${config-path}/cmd/etcd_remediator/app/**"
             - "!${config-path}/internal/etcd/mutate/**"
-            - "!${config-path}/{test,drill}/**"
+            - "!${config-path}/test/**"
           deny:
             - {pkg: github.com/etcdops/etcdops/internal/etcd/mutate, desc: only remediate changes etcd}
         flags:

@@ -45,7 +45,7 @@ const (
 )
 
 // kmsProvider matches a KMS provider in an EncryptionConfiguration written in either YAML or JSON.
-var kmsProvider = regexp.MustCompile(`\bkms"?\s*:`) //nolint:gochecknoglobals // never modified
+var kmsProvider = regexp.MustCompile(`\bkms"?\s*:`)
 
 // flags holds the parsed command line.
 type flags struct {

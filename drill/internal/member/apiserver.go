@@ -51,12 +51,10 @@ egressSelections:
 )
 
 // errKilled indicates a problem with the host rather than with the snapshot.
-//
-//nolint:gochecknoglobals // sentinel
 var errKilled = errors.New("kube-apiserver was killed, possibly because it ran out of memory")
 
 // failedChecks matches the failed checks in a response from /readyz.
-var failedChecks = regexp.MustCompile(`\[-\].*`) //nolint:gochecknoglobals // never modified
+var failedChecks = regexp.MustCompile(`\[-\].*`)
 
 // checkObjects starts a kube-apiserver on the member and reads the objects through it.
 func (m *member) checkObjects(ctx context.Context, o APIServer) error {

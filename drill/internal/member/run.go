@@ -33,9 +33,8 @@ func Failed(format string, args ...any) error { return &FailedError{fmt.Errorf(f
 
 // ErrTimeout is the context's cancellation cause when --timeout expires. A timeout counts as a failed
 // drill, whereas any other cancellation means that the drill could not run.
-var ErrTimeout = errors.New("exceeded --timeout") //nolint:gochecknoglobals // sentinel
+var ErrTimeout = errors.New("exceeded --timeout")
 
-//nolint:gochecknoglobals // never modified
 var (
 	// panicLine matches the first line that a crashing process prints.
 	panicLine = regexp.MustCompile(`^(panic:|fatal error:|unexpected fault|Error:)`)
