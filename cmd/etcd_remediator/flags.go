@@ -222,7 +222,7 @@ func (f *flags) resolveConfigSource() error {
 	case !hasFile && needsFile:
 		return errors.New("--config.file is required")
 	case !hasFile && f.configFileSet: // probably an unset shell variable, so do not fall back to a local cluster
-		return errors.New("--config.file is empty")
+		return errors.New("--config.file requires a path")
 	case hasFile && f.lastClusterFlag != "":
 		return fmt.Errorf("--config.file cannot be used with --%s: move that setting to the configuration file",
 			f.lastClusterFlag)

@@ -176,7 +176,7 @@ func TestStatusLargeObjects(t *testing.T) {
 		put("/registry/configmaps/shop/state")
 	}
 	awaitBytesInUse(t, l, 36<<20)
-	runStatus(t, flags, exitHealthy, `Largest +live keys do not account for about \d\d MiB of the space in use.\s+Possible\s+causes:\s+old\s+revisions`)
+	runStatus(t, flags, exitHealthy, `Largest +about \d\d MiB of the space in use is not live keys.\s+Possible\s+causes:\s+old\s+revisions`)
 }
 
 // TestStatusScatteredObjects hides a single large object in every fifth namespace, where sampling would

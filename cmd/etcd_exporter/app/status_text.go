@@ -304,7 +304,7 @@ func (s status) sizeTexts() []string {
 
 	var texts []string
 	if e.UnexplainedBytes > 0 {
-		texts = append(texts, fmt.Sprintf("live keys do not account for about %s of the space in use. Possible causes: %s",
+		texts = append(texts, fmt.Sprintf("about %s of the space in use is not live keys. Possible causes: %s",
 			display.Size(e.UnexplainedBytes), strings.Join(s.unexplainedCauses(), ", ")))
 	}
 
