@@ -23,7 +23,23 @@ func TestNewRejectsInvalidOptions(t *testing.T) {
 		},
 		"user without password": {
 			opts: Options{Endpoints: endpoints, Username: "monitor"},
-			want: "Options.Username: ",
+			want: "Options.Username: a username requires a password: set Options.PasswordFile",
+		},
+		"password without user": {
+			opts: Options{Endpoints: endpoints, PasswordFile: "password"},
+			want: "Options.PasswordFile: a password requires a username: set Options.Username",
+		},
+		"certificate without key": {
+			opts: Options{Endpoints: endpoints, CertFile: "client.crt"},
+			want: "Options.CertFile: a client certificate requires a key: set Options.KeyFile",
+		},
+		"key without certificate": {
+			opts: Options{Endpoints: endpoints, KeyFile: "client.key"},
+			want: "Options.KeyFile: a key requires a client certificate: set Options.CertFile",
+		},
+		"port out of range": {
+			opts: Options{Endpoints: []string{"http://127.0.0.1:99999"}},
+			want: "Options.Endpoints: invalid port",
 		},
 		"unknown collector": {
 			opts: Options{Endpoints: endpoints, Collectors: []string{"state"}},

@@ -60,7 +60,7 @@ func TestBadCommandLines(t *testing.T) {
 		"--etcd.endpoints=10.0.0.1":              "--etcd.endpoints",
 		"--etcd.endpoints=http://u:p@10.0.0.1:1": "--etcd.endpoints",
 
-		"--etcd.endpoints=https://a:1 --etcd.cert-file=/nonexistent": "--etcd.",
+		"--etcd.endpoints=https://a:1 --etcd.cert-file=/nonexistent": "set --etcd.key-file",
 
 		"check-installation --exporter=exporter:10379":           "--exporter",
 		"check-installation --node=10.0.0.1:10380":               "--node",

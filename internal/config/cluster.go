@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	_ "time/tzdata" // needed for time_zone because the container images contain only the binary
@@ -179,8 +180,9 @@ func (c *Cluster) checkKubeadmEndpoint(at location) {
 		at.field("exporter_per_member").errorf("no endpoint matches the member in kubeadm_manifest: " +
 			"add its advertised client URL to endpoints, or set discover: true")
 	case len(c.DataDirs) == 0:
-		at.field("kubeadm_manifest").warnf("no endpoint matches the member in the manifest, so the free disk space " +
-			"is unknown: add its advertised client URL to endpoints, or set discover: true")
+		at.field("kubeadm_manifest").warnf("no endpoint matches the member in the manifest, so the free disk space "+
+			"is unknown: add its advertised client URL to %s, or enable %s",
+			at.field("endpoints").name(), at.field("discover").name())
 	}
 }
 
@@ -210,7 +212,8 @@ func (c *Cluster) checkCredentials(at location) {
 	sendsPassword := c.Auth.Username != ""
 	isUnverifiedTLS := c.mayUseTLS() && c.TLS.InsecureSkipVerify
 	if sendsPassword && isUnverifiedTLS {
-		at.field("tls.insecure_skip_verify").errorf("passwords are only sent over verified TLS: set ca_file instead")
+		at.field("tls.insecure_skip_verify").errorf("passwords are only sent over verified TLS: set %s instead",
+			at.field("tls.ca_file").name())
 	}
 }
 
@@ -263,9 +266,9 @@ func (t *TLS) check(at location) {
 
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		at.field("cert_file").errorf("a client certificate requires a key: set key_file")
+		at.field("cert_file").errorf("a client certificate requires a key: set %s", at.field("key_file").name())
 	case t.CertFile == "" && t.KeyFile != "":
-		at.field("key_file").errorf("a key requires a client certificate: set cert_file")
+		at.field("key_file").errorf("a key requires a client certificate: set %s", at.field("cert_file").name())
 	case t.CertFile != "":
 		if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
 			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", withoutFileName(err))
@@ -290,9 +293,9 @@ func (a *Auth) check(at location) {
 	hasPassword := a.PasswordFile != "" || len(a.Password) > 0
 	switch {
 	case a.Username != "" && !hasPassword:
-		at.field("username").errorf("a username requires a password: set password_file")
+		at.field("username").errorf("a username requires a password: set %s", at.field("password_file").name())
 	case a.Username == "" && a.PasswordFile != "":
-		at.field("password_file").errorf("a password requires a username: set username")
+		at.field("password_file").errorf("a password requires a username: set %s", at.field("username").name())
 	case a.PasswordFile != "":
 		if password, err := readFile(a.PasswordFile); err != nil {
 			at.field("password_file").fileErrorf("%v", err)
@@ -486,6 +489,10 @@ func parseURL(raw string) (*url.URL, error) {
 		return nil, errors.New("a URL must not have a username or password")
 	}
 
+	if u.Port() != "" && !isValidPort(u.Port()) {
+		return nil, errors.New("invalid port: use a number from 1 to 65535")
+	}
+
 	host := strings.ToLower(u.Hostname())
 	if address, err := netip.ParseAddr(host); err == nil {
 		host = address.String()
@@ -494,6 +501,12 @@ func parseURL(raw string) (*url.URL, error) {
 		u.Host = net.JoinHostPort(host, u.Port())
 	}
 	return u, nil
+}
+
+// isValidPort reports whether text is a TCP port that a client can connect to.
+func isValidPort(text string) bool {
+	port, err := strconv.ParseUint(text, 10, 16)
+	return err == nil && port != 0
 }
 
 // isPlainHTTPURL reports whether u is an HTTP or HTTPS URL that has a host but no query or fragment.

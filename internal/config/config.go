@@ -92,6 +92,7 @@ type diagnostics struct {
 	file     string            // empty if the configuration comes from flags
 	lines    map[string]int    // line number of each field in the file, by path
 	flags    map[string]string // the flag or variable that set each field, by path
+	names    map[string]string // the flag or variable to suggest for setting each field, by path
 	problems []problem
 	warnings []string
 }
@@ -163,6 +164,13 @@ func (l location) setLine(line int) { l.lines[l.path] = line }
 
 // isSet reports whether the field appears in the file.
 func (l location) isSet() bool { return l.lines[l.path] > 0 }
+
+// name returns the name under which the user can set the field: a flag, a variable, or the key in the file.
+// Messages that suggest another setting must use it unless that setting can only come from a file.
+func (l location) name() string {
+	key := l.path[strings.LastIndex(l.path, ".")+1:]
+	return cmp.Or(l.names[l.path], key)
+}
 
 func (l location) errorf(format string, args ...any) {
 	line, text := l.message(format, args...)

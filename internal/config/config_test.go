@@ -296,6 +296,31 @@ func TestErrors(t *testing.T) {
 			want: "keyspaces[0].max_groups: invalid value \"1.5\": expected an integer",
 		},
 		{
+			name: "list instead of a string",
+			text: base + "    probe_key: [hunter2]\n",
+			want: "probe_key: expected a string, but found a list",
+		},
+		{
+			name: "mapping instead of a boolean",
+			text: base + "    discover: {a: b}\n",
+			want: "discover: expected true or false, but found a mapping",
+		},
+		{
+			name: "list instead of a duration",
+			text: base + "    keyspaces: [{prefix: /, interval: [1m]}]\n",
+			want: "interval: expected a duration, but found a list",
+		},
+		{
+			name: "list as a label value",
+			text: base + "    labels: {team: [a]}\n",
+			want: "labels: expected a string for each name, but found a list or a mapping",
+		},
+		{
+			name: "port out of range",
+			text: base + "    metrics_urls: {'https://10.0.0.1:2379': 'http://h:65536'}\n",
+			want: "metrics_urls: invalid port",
+		},
+		{
 			name: "negative number",
 			text: base + "    keyspaces: [{prefix: /, max_groups: -1}]\n",
 			want: "max_groups: must not be negative",
@@ -383,7 +408,7 @@ func TestErrors(t *testing.T) {
 		{
 			name: "certificate without key",
 			text: base + "    tls: {cert_file: client.crt}\n",
-			want: "cert_file: a client certificate requires a key",
+			want: "cert_file: a client certificate requires a key: set key_file",
 		},
 		{
 			name: "wrong key",
@@ -393,7 +418,7 @@ func TestErrors(t *testing.T) {
 		{
 			name: "user without password",
 			text: base + "    auth: {username: root}\n",
-			want: "username: a username requires a password",
+			want: "username: a username requires a password: set password_file",
 		},
 		{
 			name: "empty password",
@@ -403,7 +428,7 @@ func TestErrors(t *testing.T) {
 		{
 			name: "password over unverified TLS",
 			text: base + "    auth: {username: root, password_file: password}\n    tls: {insecure_skip_verify: true}\n",
-			want: ":5: clusters[0].tls.insecure_skip_verify: passwords",
+			want: ":5: clusters[0].tls.insecure_skip_verify: passwords are only sent over verified TLS: set ca_file instead",
 		},
 		{
 			name: "metrics URL of an unknown endpoint",
@@ -723,11 +748,15 @@ func TestFlags(t *testing.T) {
 			},
 			{
 				flags: Cluster{Endpoints: https, TLS: TLS{KeyFile: path("client.key")}},
-				want:  "--etcd.key-file: a key requires a client certificate",
+				want:  "--etcd.key-file: a key requires a client certificate: set --etcd.cert-file",
 			},
 			{
 				flags: Cluster{Endpoints: https, Auth: Auth{Username: "u"}},
-				want:  "--etcd.username: a username requires a password",
+				want:  "--etcd.username: a username requires a password: set --etcd.password-file",
+			},
+			{
+				flags: Cluster{Endpoints: []string{"http://h:1"}, TLS: TLS{ServerName: "etcd"}},
+				want:  "TLS flags: every endpoint is http://",
 			},
 			{
 				flags: Cluster{Endpoints: https, Backups: []Backup{{Name: "b", Path: "/b/["}}},

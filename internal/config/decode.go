@@ -32,6 +32,12 @@ func (l location) decode(n *yaml.Node, v reflect.Value) error {
 		return nil // null is the same as a missing field
 	}
 
+	if found, isCollection := collectionNames[n.Kind]; isCollection {
+		if expected, isScalar := scalarNames[v.Type()]; isScalar {
+			return fmt.Errorf("expected %s, but found %s", expected, found)
+		}
+	}
+
 	var err error
 	switch into := v.Addr().Interface().(type) {
 	case *time.Duration:
@@ -85,9 +91,34 @@ func (l location) decodeByKind(n *yaml.Node, v reflect.Value) error {
 	// An int field accepts only integers because the library would silently truncate a fraction.
 	notAnInteger := v.Kind() == reflect.Int && n.ShortTag() != "!!int"
 	if err := n.Decode(v.Addr().Interface()); err != nil || notAnInteger {
-		return fmt.Errorf("invalid value %.80q: expected %s", n.Value, kindNames[v.Kind()])
+		return unexpectedValueError(n, v.Kind())
 	}
 	return nil
+}
+
+// unexpectedValueError describes a node that cannot be stored in a field of the given kind.
+func unexpectedValueError(n *yaml.Node, kind reflect.Kind) error {
+	switch {
+	case n.Kind == yaml.ScalarNode:
+		return fmt.Errorf("invalid value %.80q: expected %s", n.Value, kindNames[kind])
+	case n.Kind == yaml.MappingNode && kind == reflect.Map:
+		return errors.New("expected a string for each name, but found a list or a mapping")
+	default:
+		return fmt.Errorf("expected %s, but found %s", kindNames[kind], collectionNames[n.Kind])
+	}
+}
+
+// collectionNames describes the nodes that have no text to quote in an error.
+var collectionNames = map[yaml.Kind]string{
+	yaml.SequenceNode: "a list",
+	yaml.MappingNode:  "a mapping",
+}
+
+// scalarNames describes the types that are parsed from a scalar with a special syntax.
+var scalarNames = map[reflect.Type]string{
+	reflect.TypeFor[time.Duration]():    "a duration",
+	reflect.TypeFor[units.Base2Bytes](): "a size",
+	reflect.TypeFor[netip.Prefix]():     "a network in CIDR notation",
 }
 
 // kindNames describes Go types in terms that a user understands.

@@ -367,7 +367,7 @@ func (d *definition) startCheck() chan checkResult {
 // newLocation returns the cluster's location with no problems or warnings recorded.
 func (d *definition) newLocation() location {
 	return location{
-		diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags},
+		diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags, names: d.at.names},
 		path:        d.at.path,
 	}
 }

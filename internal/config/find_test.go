@@ -148,14 +148,22 @@ func TestFindErrors(t *testing.T) {
 		env   string
 		want  string
 	}{
-		"password in a URL":         {env: "ENDPOINTS=root:hunter2@a:1", want: "ETCDCTL_ENDPOINTS: a URL must not"},
-		"missing CA file":           {env: "CACERT=hunter2", want: "ETCDCTL_CACERT: cannot read"},
-		"key without a certificate": {env: "KEY=client.key", want: "ETCDCTL_KEY: a key requires"},
-		"user without a password":   {env: "USER=root", want: "ETCDCTL_USER: a username requires a password"},
-		"invalid boolean":           {env: "INSECURE_SKIP_TLS_VERIFY=maybe", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: invalid"},
+		"password in a URL":       {env: "ENDPOINTS=root:hunter2@a:1", want: "ETCDCTL_ENDPOINTS: a URL must not"},
+		"missing CA file":         {env: "CACERT=hunter2", want: "ETCDCTL_CACERT: cannot read"},
+		"port zero":               {env: "ENDPOINTS=a:0", want: "ETCDCTL_ENDPOINTS: invalid port"},
+		"user without a password": {env: "USER=root", want: "ETCDCTL_USER: a username requires a password"},
+		"invalid boolean":         {env: "INSECURE_SKIP_TLS_VERIFY=maybe", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: invalid"},
 		"password over unverified TLS": {
 			env:  "INSECURE_SKIP_TLS_VERIFY=1 USER=root:hunter2",
-			want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords",
+			want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords are only sent over verified TLS: set ETCDCTL_CACERT instead",
+		},
+		"key without a certificate": {
+			env:  "KEY=client.key",
+			want: "ETCDCTL_KEY: a key requires a client certificate: set ETCDCTL_CERT",
+		},
+		"certificate flag without a key": {
+			flags: Cluster{TLS: TLS{CertFile: "client.crt"}},
+			want:  "--etcd.cert-file: a client certificate requires a key: set --etcd.key-file",
 		},
 		"password of another user": {
 			flags: Cluster{Auth: Auth{Username: "other"}},
