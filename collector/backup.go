@@ -15,8 +15,9 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
+// The metrics of the backup collector.
 var (
-	backupStoreUp = gauge(
+	BackupStoreUp = gauge(
 		"backup_store_up",
 		"Whether the last attempt to list the backup store succeeded.",
 		"store",
@@ -27,12 +28,12 @@ var (
 			"could not be read completely.",
 		"store",
 	)
-	backupInterval = gauge(
+	BackupInterval = gauge(
 		"backup_interval_seconds",
 		"Configured interval between backups, in seconds.",
 		"store",
 	)
-	backupTimestamp = gauge(
+	BackupTimestamp = gauge(
 		"backup_timestamp_seconds",
 		"Unix time of the newest complete snapshot file. This is its modification time, or the time in its "+
 			"name if time_from_name is set.",
@@ -53,7 +54,7 @@ var (
 		"Size of the newest snapshot after decompression, in bytes.",
 		"store",
 	)
-	backupVerified = gauge(
+	BackupVerified = gauge(
 		"backup_verified",
 		"Whether the newest snapshot is intact and not known to be from another cluster. Absent until "+
 			"verification has produced a definite result.",
@@ -88,16 +89,16 @@ var (
 	backupGroupBytes = gauge(
 		"backup_group_bytes",
 		"Size of all stored revisions of a key group in the newest valid snapshot, in bytes. The prefix and "+
-			"group labels match those of etcdops_keyspace_group_keys.",
+			"group labels match those of "+keyspaceGroupKeys.Name+".",
 		"store", "prefix", "group",
 	)
-	backupProblem = gauge(
+	BackupProblem = gauge(
 		"backup_problem",
 		"Problem or warning found in the backup store, with a constant value of 1. See docs/backups.md for the "+
 			"values of the reason label.",
 		"store", "reason",
 	)
-	backupValidTimestamp = gauge(
+	BackupValidTimestamp = gauge(
 		"backup_valid_timestamp_seconds",
 		"Unix time of the newest valid snapshot. If the file was written with outdated data, the time of the "+
 			"data is reported instead.",
@@ -109,18 +110,18 @@ var (
 			"verification is disabled. Absent unless it is newer than the last valid snapshot.",
 		"store",
 	)
-	drillInterval = gauge(
+	DrillInterval = gauge(
 		"backup_restore_drill_interval_seconds",
 		"Configured interval between restore drills, in seconds. Only present for stores with a "+
 			"drill_result_file.",
 		"store",
 	)
-	drillSuccess = gauge(
+	DrillSuccess = gauge(
 		"backup_restore_drill_success",
 		"Whether the last run of etcd_restore_drill restored a snapshot from the store and passed all checks.",
 		"store",
 	)
-	drillTimestamp = gauge(
+	DrillTimestamp = gauge(
 		"backup_restore_drill_timestamp_seconds",
 		"Unix time when the last restore drill finished.",
 		"store",
@@ -162,26 +163,26 @@ func backupCollector() Spec {
 			"snapshots are read once and compared with the cluster.",
 		Default: true,
 		Metrics: []*metric.Definition{
-			backupStoreUp,
+			BackupStoreUp,
 			backupFiles,
-			backupInterval,
-			backupTimestamp,
+			BackupInterval,
+			BackupTimestamp,
 			backupAge,
 			backupSizeBytes,
 			backupUncompressedSizeBytes,
-			backupVerified,
+			BackupVerified,
 			backupMatchesCluster,
 			backupVerifiedTimestamp,
 			backupRevision,
 			backupKeys,
 			backupLeases,
 			backupGroupBytes,
-			backupProblem,
-			backupValidTimestamp,
+			BackupProblem,
+			BackupValidTimestamp,
 			backupUnverifiedTimestamp,
-			drillInterval,
-			drillSuccess,
-			drillTimestamp,
+			DrillInterval,
+			DrillSuccess,
+			DrillTimestamp,
 			drillRecovery,
 			drillResources,
 			drillObjects,
@@ -247,31 +248,31 @@ func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.C
 // addStore adds a store's metrics. It returns an error if the store or its restore drill result could not be
 // read.
 func addStore(out *Output, store backup.Config, status backup.StoreStatus) error {
-	out.Add(backupInterval, store.Interval.Seconds(), store.Name)
+	out.Add(BackupInterval, store.Interval.Seconds(), store.Name)
 	if status.Checked.IsZero() { // the store has not been listed yet
 		return nil
 	}
 
-	out.AddBool(backupStoreUp, status.Err == nil, store.Name)
+	out.AddBool(BackupStoreUp, status.Err == nil, store.Name)
 	if status.Files > 0 || !status.Partial() { // an unreadable store must not look empty
 		out.Add(backupFiles, float64(status.Files), store.Name)
 	}
 	for _, problem := range status.Problems {
-		out.Add(backupProblem, 1, store.Name, problem.Reason)
+		out.Add(BackupProblem, 1, store.Name, problem.Reason)
 	}
 
 	if status.Newest != nil {
 		addNewestFile(out, store.Name, status.Newest)
 	}
 	if status.Valid != nil {
-		out.Add(backupValidTimestamp, unixSeconds(status.Valid.Comparison.DataTime), store.Name)
+		out.Add(BackupValidTimestamp, unixSeconds(status.Valid.Comparison.DataTime), store.Name)
 	}
 	if status.Unverified != nil {
 		out.Add(backupUnverifiedTimestamp, unixSeconds(status.Unverified.Time), store.Name)
 	}
 
 	if store.DrillResultFile != "" {
-		out.Add(drillInterval, store.DrillInterval.Seconds(), store.Name)
+		out.Add(DrillInterval, store.DrillInterval.Seconds(), store.Name)
 	}
 	if !status.Drill.Time.IsZero() {
 		addDrill(out, store.Name, status.Drill)
@@ -284,7 +285,7 @@ func addStore(out *Output, store backup.Config, status backup.StoreStatus) error
 }
 
 func addNewestFile(out *Output, store string, f *backup.File) {
-	out.Add(backupTimestamp, unixSeconds(f.Time), store)
+	out.Add(BackupTimestamp, unixSeconds(f.Time), store)
 	out.Add(backupAge, max(0, time.Since(f.Time).Seconds()), store)
 	if f.Size >= 0 { // negative if unknown
 		out.Add(backupSizeBytes, float64(f.Size), store)
@@ -296,7 +297,7 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 	}
 
 	if f.Valid() || f.Invalid() { // both are false if the file could not be fully verified
-		out.AddBool(backupVerified, f.Valid(), store)
+		out.AddBool(BackupVerified, f.Valid(), store)
 		out.Add(backupVerifiedTimestamp, unixSeconds(verification.At), store)
 	}
 	out.AddCondition(backupMatchesCluster, f.Comparison.SameCluster, store, "identity")
@@ -313,8 +314,8 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 }
 
 func addDrill(out *Output, store string, drill backup.DrillResult) {
-	out.AddBool(drillSuccess, drill.Success, store)
-	out.Add(drillTimestamp, unixSeconds(drill.Time), store)
+	out.AddBool(DrillSuccess, drill.Success, store)
+	out.Add(DrillTimestamp, unixSeconds(drill.Time), store)
 	out.Add(drillResources, float64(drill.Resources), store)
 	out.Add(drillObjects, float64(drill.Objects), store)
 

@@ -9,7 +9,8 @@
 // The metrics are grouped into collectors, such as status and alarms, that can be enabled separately. Each
 // collector lives in one file, which defines its metrics and a function that reads an etcd.Observation. Work
 // that takes longer than a scrape, such as counting keys, runs in a background job, and the scrape exports
-// the latest result. To add a collector, write such a file and add its [Spec] to [All].
+// the latest result. To add a collector, write such a file and add its [Spec] to [All]. A metric's
+// variable is exported only if another package refers to the metric.
 package collector
 
 import (

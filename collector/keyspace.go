@@ -22,8 +22,9 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
+// The metrics of the keyspace collector.
 var (
-	keyspaceKeys = gauge(
+	KeyspaceKeys = gauge(
 		"keyspace_keys",
 		"Number of keys under the prefix. If etcd has keys but none of them match a configured prefix, their "+
 			"total is reported with an empty prefix label.",
@@ -51,7 +52,7 @@ var (
 		"Duration of the last complete key scan in seconds, including pauses between requests.",
 		"prefix",
 	)
-	keyspaceScanSuccess = gauge(
+	KeyspaceScanSuccess = gauge(
 		"keyspace_scan_success",
 		"Whether the latest key scan completed. If it did not, the other keyspace metrics keep the values of "+
 			"the last complete scan.",
@@ -85,12 +86,12 @@ func keyspaceCollector() Spec {
 		Default:   true,
 		Expensive: true,
 		Metrics: []*metric.Definition{
-			keyspaceKeys,
+			KeyspaceKeys,
 			keyspaceGroupKeys,
 			keyspaceGroups,
 			keyspaceScanTimestamp,
 			keyspaceScanDuration,
-			keyspaceScanSuccess,
+			KeyspaceScanSuccess,
 		},
 		New: newKeyspaceUpdate,
 	}
@@ -236,7 +237,7 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	}
 
 	prefix := keyspace.Label([]byte(c.Prefix))
-	out.AddBool(keyspaceScanSuccess, c.Err == nil, prefix)
+	out.AddBool(KeyspaceScanSuccess, c.Err == nil, prefix)
 	if c.FinishedAt.IsZero() { // no scan has completed yet
 		return c.Err
 	}
@@ -244,10 +245,10 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	out.Add(keyspaceScanTimestamp, unixSeconds(c.FinishedAt), prefix)
 	out.Add(keyspaceScanDuration, c.Took.Seconds(), prefix)
 
-	out.Add(keyspaceKeys, float64(c.Keys), prefix)
+	out.Add(KeyspaceKeys, float64(c.Keys), prefix)
 	if c.Unmatched > 0 {
 		// These keys are not grouped, because an unknown application's key names may be private.
-		out.Add(keyspaceKeys, float64(c.Unmatched), "")
+		out.Add(KeyspaceKeys, float64(c.Unmatched), "")
 	}
 
 	out.Add(keyspaceGroups, float64(c.TotalGroups), prefix)

@@ -12,6 +12,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
+// The metrics of the members collector.
 var (
 	clusterMembers = gauge(
 		"cluster_members",
@@ -19,12 +20,12 @@ var (
 			"been received, the configured endpoints count as voters.",
 		"role",
 	)
-	clusterMembersUnstarted = gauge(
+	ClusterMembersUnstarted = gauge(
 		"cluster_members_unstarted",
 		"Number of members that were added but have never started. An unstarted voter counts toward the "+
 			"quorum size but cannot vote.",
 	)
-	memberInfo = gauge(
+	MemberInfo = gauge(
 		"member_info",
 		"Information from the member list, with a constant value of 1. URLs are separated by commas, and the "+
 			"learner label is true or false.",
@@ -81,7 +82,7 @@ var (
 		"cluster_endpoints_unlisted",
 		"Number of endpoints served by a member that is not in the member list.",
 	)
-	clusterMembersUnmonitored = gauge(
+	ClusterMembersUnmonitored = gauge(
 		"cluster_members_unmonitored",
 		"Number of started members for which this exporter has no endpoint.",
 	)
@@ -94,8 +95,8 @@ func membersCollector() Spec {
 		Default: true,
 		Metrics: []*metric.Definition{
 			clusterMembers,
-			clusterMembersUnstarted,
-			memberInfo,
+			ClusterMembersUnstarted,
+			MemberInfo,
 			memberStarted,
 			memberHealthy,
 			clusterVotersHealthy,
@@ -106,7 +107,7 @@ func membersCollector() Spec {
 			clusterViews,
 			endpointView,
 			clusterEndpointsUnlisted,
-			clusterMembersUnmonitored,
+			ClusterMembersUnmonitored,
 		},
 		New: func(Deps) Update { return updateMembers },
 	}
@@ -139,7 +140,7 @@ func addMembers(o *etcd.Observation, out *Output) {
 		id := etcd.FormatID(m.ID)
 		peerURLs := strings.Join(m.PeerURLs, ",")
 		clientURLs := strings.Join(m.ClientURLs, ",")
-		out.Add(memberInfo, 1, id, m.Name, peerURLs, clientURLs, strconv.FormatBool(m.Learner))
+		out.Add(MemberInfo, 1, id, m.Name, peerURLs, clientURLs, strconv.FormatBool(m.Learner))
 		out.AddBool(memberStarted, m.Started(), id, m.Name)
 
 		switch {
@@ -157,8 +158,8 @@ func addMembers(o *etcd.Observation, out *Output) {
 	}
 
 	out.Add(clusterMembers, float64(learners), "learner")
-	out.Add(clusterMembersUnstarted, float64(unstarted))
-	out.Add(clusterMembersUnmonitored, float64(unmonitored))
+	out.Add(ClusterMembersUnstarted, float64(unstarted))
+	out.Add(ClusterMembersUnmonitored, float64(unmonitored))
 }
 
 func addUnlistedEndpoints(o *etcd.Observation, out *Output) {

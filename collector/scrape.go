@@ -21,8 +21,9 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
+// The metrics about the collectors themselves.
 var (
-	collectorSuccess = gauge(
+	CollectorSuccess = gauge(
 		"exporter_collector_success",
 		"Whether the collector succeeded; an endpoint that is down does not count as a failure. A value of 0 "+
 			"for collector=\"etcd\" means that the cluster was not scraped because the exporter is overloaded or "+
@@ -45,7 +46,7 @@ var (
 
 // ExporterMetrics returns the metrics that are added to every scrape of a cluster.
 func ExporterMetrics() []*metric.Definition {
-	return []*metric.Definition{collectorSuccess, collectorDuration, rpcErrors}
+	return []*metric.Definition{CollectorSuccess, collectorDuration, rpcErrors}
 }
 
 const (
@@ -246,7 +247,7 @@ func isSelected(name string, only []string) bool {
 
 // failedScrapeSamples returns the result of a scrape that could not observe the cluster.
 func failedScrapeSamples() samples {
-	return samples{collectorSuccess.Sample(0, requestsCollector)}
+	return samples{CollectorSuccess.Sample(0, requestsCollector)}
 }
 
 // Collect converts an existing observation to metrics. It runs the collectors named in only, or all enabled
@@ -278,7 +279,7 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 	}
 
 	if len(only) == 0 { // all collectors were selected
-		out.AddBool(collectorSuccess, true, requestsCollector)
+		out.AddBool(CollectorSuccess, true, requestsCollector)
 		s.last.Store(new(out.Results)) // store a copy because a pointer into out would keep the samples alive
 	}
 	return out.samples
@@ -298,7 +299,7 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	}
 	s.logStateChange(c.Name, err)
 
-	out.AddBool(collectorSuccess, err == nil, c.Name)
+	out.AddBool(CollectorSuccess, err == nil, c.Name)
 	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
 }
 

@@ -10,14 +10,15 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
+// The metrics of the status collector.
 var (
-	endpointUp = gauge(
+	EndpointUp = gauge(
 		"endpoint_up",
 		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known "+
 			"endpoint.",
 		"url",
 	)
-	endpointInfo = gauge(
+	EndpointInfo = gauge(
 		"endpoint_info",
 		"Information about the member that serves the endpoint, with a constant value of 1. IDs are "+
 			"hexadecimal, as in etcdctl. The storage_version label is empty before etcd 3.6.",
@@ -74,7 +75,7 @@ var (
 		"Current keyspace revision of the member.",
 		"url",
 	)
-	endpointFailure = gauge(
+	EndpointFailure = gauge(
 		"endpoint_failure",
 		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
 			"defragmenting, tls, auth, dns, not_etcd (the server is kine), or "+
@@ -87,7 +88,7 @@ var (
 			"issue label is an etcd issue number, CVE ID, or GHSA ID. The severity label is critical or warning.",
 		"url", "issue", "severity",
 	)
-	endpointDiskFreeBytes = gauge(
+	EndpointDiskFreeBytes = gauge(
 		"endpoint_disk_free_bytes",
 		"Free space on the file system that holds the member's data directory, in bytes. This metric requires "+
 			"a known data directory (see data_dirs) and is also exported while the member is down.",
@@ -124,8 +125,8 @@ func statusCollector() Spec {
 		Help:    "Status of each endpoint, from Maintenance.Status.",
 		Default: true,
 		Metrics: []*metric.Definition{
-			endpointUp,
-			endpointInfo,
+			EndpointUp,
+			EndpointInfo,
 			endpointDBSizeBytes,
 			endpointDBInUseBytes,
 			endpointDBQuotaBytes,
@@ -136,9 +137,9 @@ func statusCollector() Spec {
 			endpointRaftIndex,
 			endpointRaftAppliedIndex,
 			endpointRevision,
-			endpointFailure,
+			EndpointFailure,
 			endpointKnownIssue,
-			endpointDiskFreeBytes,
+			EndpointDiskFreeBytes,
 			endpointDiskSizeBytes,
 			endpointDiskFreeInodes,
 			endpointWALDiskFreeBytes,
@@ -159,9 +160,9 @@ func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 			errs = append(errs, err)
 		}
 
-		out.AddBool(endpointUp, e.Up(), e.URL)
+		out.AddBool(EndpointUp, e.Up(), e.URL)
 		if !e.Up() {
-			out.Add(endpointFailure, 1, e.URL, string(e.Failure))
+			out.Add(EndpointFailure, 1, e.URL, string(e.Failure))
 			continue
 		}
 
@@ -183,7 +184,7 @@ var errUnknownQuota = errors.New("cannot read the quota from /metrics: if etcd s
 func addStatus(out *Output, url, memberName string, s etcd.Status) {
 	memberID := etcd.FormatID(s.MemberID)
 	clusterID := etcd.FormatID(s.ClusterID)
-	out.Add(endpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
+	out.Add(EndpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
 	for _, issue := range etcd.KnownIssues(s.Version) {
 		out.Add(endpointKnownIssue, 1, url, issue.Number, issue.Severity)
 	}

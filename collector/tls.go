@@ -15,8 +15,9 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
+// The metrics of the tls collector.
 var (
-	certificateNotAfter = gauge(
+	CertificateNotAfter = gauge(
 		"certificate_not_after_timestamp_seconds",
 		"Unix time when the certificate expires. The role label is server, peer, client (the exporter's own), "+
 			"apiserver (kube-apiserver's client certificate), file (any other monitored file), or issuer (a CA). The "+
@@ -26,7 +27,7 @@ var (
 	certificateNotBefore = gauge(
 		"certificate_not_before_timestamp_seconds",
 		"Unix time when the certificate becomes valid. The labels match those of "+
-			"etcdops_certificate_not_after_timestamp_seconds.",
+			CertificateNotAfter.Name+".",
 		"role", "url", "subject",
 	)
 )
@@ -38,7 +39,7 @@ func tlsCollector() Spec {
 			"are read on every scrape.",
 		Default: true,
 		Needs:   etcd.Certificates,
-		Metrics: []*metric.Definition{certificateNotAfter, certificateNotBefore},
+		Metrics: []*metric.Definition{CertificateNotAfter, certificateNotBefore},
 		New: func(d Deps) Update {
 			return func(o *etcd.Observation, out *Output) error { return updateTLS(o, out, d) }
 		},
@@ -88,7 +89,7 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	for _, c := range all {
 		subject := c.Subject.String()
-		out.Add(certificateNotAfter, float64(c.NotAfter.Unix()), c.Role, c.URL, subject)
+		out.Add(CertificateNotAfter, float64(c.NotAfter.Unix()), c.Role, c.URL, subject)
 		out.Add(certificateNotBefore, float64(c.NotBefore.Unix()), c.Role, c.URL, subject)
 	}
 

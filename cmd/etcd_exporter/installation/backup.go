@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // overdueIntervals is how many backup intervals may pass before EtcdBackupStale fires by default.
@@ -19,7 +21,7 @@ const overdueIntervals = 2
 func (r *report) checkBackups(exporters []*process) {
 	var stores []string
 	for _, p := range exporters {
-		for _, s := range p.all("etcdops_backup_interval_seconds") {
+		for _, s := range p.all(collector.BackupInterval) {
 			stores = append(stores, s.labels["store"])
 		}
 	}
@@ -46,7 +48,7 @@ func (r *report) checkStore(exporters []*process, store string) {
 		anyReading = anyReading || isReading
 	}
 
-	p, timestamp := newest(exporters, "etcdops_backup_valid_timestamp_seconds", store)
+	p, timestamp := newest(exporters, collector.BackupValidTimestamp, store)
 	switch {
 	case p != nil:
 		r.checkBackupAge(p, store, p.age(timestamp), anyReading)
@@ -66,26 +68,26 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 	const advice = "find the file in the exporter's log, and look up the reason in docs/backups.md"
 
 	// equals reports whether the store's series has the given value. A missing series does not equal 0.
-	equals := func(name string, value float64) bool {
-		return p.has(name, "store", store) && p.first(name, "store", store).value == value
+	equals := func(def *metric.Definition, value float64) bool {
+		return p.has(def, "store", store) && p.first(def, "store", store).value == value
 	}
-	isListed := p.has("etcdops_backup_store_up", "store", store)
-	hasFile := p.has("etcdops_backup_timestamp_seconds", "store", store)
+	isListed := p.has(collector.BackupStoreUp, "store", store)
+	hasFile := p.has(collector.BackupTimestamp, "store", store)
 
 	var reasons []string
-	for _, s := range p.all("etcdops_backup_problem", "store", store) {
+	for _, s := range p.all(collector.BackupProblem, "store", store) {
 		reasons = append(reasons, s.labels["reason"])
 	}
 	details := strings.Join(reasons, ", ")
 
 	switch {
-	case equals("etcdops_backup_store_up", 0) || slices.Contains(reasons, "unreadable"):
+	case equals(collector.BackupStoreUp, 0) || slices.Contains(reasons, "unreadable"):
 		isBroken = true
 		r.add(failed, "backups", "store "+store+" or a file in it cannot be read", adviceCheckLog, p.name())
-	case equals("etcdops_backup_verified", 0):
+	case equals(collector.BackupVerified, 0):
 		isBroken = true
 		r.add(failed, "backups", "the newest file in store "+store+" is invalid: "+details, advice, p.name())
-	case equals("etcdops_backup_verified", 1): // nothing to report
+	case equals(collector.BackupVerified, 1): // nothing to report
 	case len(reasons) > 0:
 		r.add(unknown, "backups", "store "+store+" has files that could not be verified: "+details, advice, p.name())
 	case hasFile || !isListed: // verification or the first listing is still in progress
@@ -97,7 +99,7 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 // checkBackupAge checks the age of the newest valid backup, which exporter p found. isReading is true if any
 // exporter is still reading the store and might find a newer backup.
 func (r *report) checkBackupAge(p *process, store string, age time.Duration, isReading bool) {
-	interval := time.Duration(p.first("etcdops_backup_interval_seconds", "store", store).value) * time.Second
+	interval := time.Duration(p.first(collector.BackupInterval, "store", store).value) * time.Second
 	text := fmt.Sprintf("the newest valid file in store %s is %s old", store, display.Duration(age))
 
 	switch {
@@ -115,11 +117,11 @@ func (r *report) checkBackupAge(p *process, store string, age time.Duration, isR
 func (r *report) checkDrill(exporters []*process, store string) {
 	var isConfigured, isListed bool
 	for _, p := range exporters {
-		isConfigured = isConfigured || p.has("etcdops_backup_restore_drill_interval_seconds", "store", store)
-		isListed = isListed || p.has("etcdops_backup_store_up", "store", store)
+		isConfigured = isConfigured || p.has(collector.DrillInterval, "store", store)
+		isListed = isListed || p.has(collector.BackupStoreUp, "store", store)
 	}
 
-	p, timestamp := newest(exporters, "etcdops_backup_restore_drill_timestamp_seconds", store)
+	p, timestamp := newest(exporters, collector.DrillTimestamp, store)
 	switch {
 	case !isListed:
 		r.add(pending, "restore drill", "store "+store+" has not been read yet", "")
@@ -129,7 +131,7 @@ func (r *report) checkDrill(exporters []*process, store string) {
 	case p == nil:
 		r.add(unknown, "restore drill", "no result for store "+store+" yet",
 			"to start the drill now, use the command shown by helm get notes")
-	case p.first("etcdops_backup_restore_drill_success", "store", store).value == 1:
+	case p.first(collector.DrillSuccess, "store", store).value == 1:
 		text := fmt.Sprintf("restored a backup from store %s %s ago", store, display.Duration(p.age(timestamp)))
 		r.add(ok, "restore drill", text, "", p.name())
 	default:
@@ -138,10 +140,10 @@ func (r *report) checkDrill(exporters []*process, store string) {
 	}
 }
 
-// newest finds the latest value of the named timestamp metric for a store. It returns the exporter that
+// newest finds the latest value of a timestamp metric for a store. It returns the exporter that
 // reports the value, along with the value itself, or nil if no exporter reports the metric.
-func newest(exporters []*process, name, store string) (*process, float64) {
-	timestamp := func(p *process) float64 { return p.first(name, "store", store).value }
+func newest(exporters []*process, def *metric.Definition, store string) (*process, float64) {
+	timestamp := func(p *process) float64 { return p.first(def, "store", store).value }
 
 	latest := slices.MaxFunc(exporters, func(a, b *process) int { return cmp.Compare(timestamp(a), timestamp(b)) })
 	if timestamp(latest) == 0 {

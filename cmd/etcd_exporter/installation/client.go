@@ -26,6 +26,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
 const (
@@ -256,10 +258,10 @@ type sample struct {
 	value  float64
 }
 
-// all returns the named metric's series that have the given labels, which are passed as alternating names
+// all returns the metric's series that have the given labels, which are passed as alternating names
 // and values.
-func (m metrics) all(name string, labels ...string) (found []sample) {
-	for _, series := range m.families[name].GetMetric() {
+func (m metrics) all(def *metric.Definition, labels ...string) (found []sample) {
+	for _, series := range m.families[def.Name].GetMetric() {
 		s := sample{
 			labels: map[string]string{},
 			value:  series.GetGauge().GetValue() + series.GetCounter().GetValue(), // at most one is set
@@ -286,15 +288,20 @@ func (s sample) matches(labels []string) bool {
 }
 
 // first returns the first matching series, or the zero sample if there is none.
-func (m metrics) first(name string, labels ...string) sample {
-	if found := m.all(name, labels...); len(found) > 0 {
+func (m metrics) first(def *metric.Definition, labels ...string) sample {
+	if found := m.all(def, labels...); len(found) > 0 {
 		return found[0]
 	}
 	return sample{}
 }
 
 // has reports whether any series matches.
-func (m metrics) has(name string, labels ...string) bool { return len(m.all(name, labels...)) > 0 }
+func (m metrics) has(def *metric.Definition, labels ...string) bool {
+	return len(m.all(def, labels...)) > 0
+}
+
+// hasName reports whether the named metric has any series. It is for metrics that etcd or a library defines.
+func (m metrics) hasName(name string) bool { return len(m.families[name].GetMetric()) > 0 }
 
 // age returns the time elapsed since a Unix timestamp according to the server's clock. The result is never
 // negative.

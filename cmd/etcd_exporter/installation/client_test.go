@@ -38,7 +38,7 @@ func TestHeadlessService(t *testing.T) {
 
 		for _, p := range all {
 			listens := p.name() == "127.0.0.1" // nothing is listening at ::1
-			if wantMetrics := listens && isTrusted; p.has("up") != wantMetrics {
+			if wantMetrics := listens && isTrusted; p.hasName("up") != wantMetrics {
 				t.Errorf("%s at %s: got error %v, want metrics: %t", host, p.name(), p.err, wantMetrics)
 			}
 			if wantRejected := !isTrusted; listens && isRejected(p.err) != wantRejected {

@@ -16,13 +16,11 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/display"
 )
 
 const (
-	collectorSuccess = "etcdops_exporter_collector_success"
-	configValid      = "etcdops_exporter_cluster_config_valid"
-
 	// maxScrapeAge is Prometheus's default lookback delta. Once an exporter has gone this long without a
 	// scrape, rules no longer see its series.
 	maxScrapeAge = 5 * time.Minute
@@ -42,7 +40,7 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	for _, p := range all {
 		switch {
 		case p.err != nil: // already reported
-		case !p.has("etcd_exporter_build_info"):
+		case !p.hasName("etcd_exporter_build_info"):
 			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", adviceCheckPort, p.name())
 		case servesSingleCluster(p, o.MetricsOnly):
 			onNodes = append(onNodes, p)
@@ -78,13 +76,13 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 
 // servesSingleCluster reports whether an exporter monitors one cluster, as opposed to being a fleet shard.
 func servesSingleCluster(p *process, metricsOnly bool) bool {
-	if p.has(collectorSuccess) {
+	if p.has(collector.CollectorSuccess) {
 		return true
 	}
 
 	// Like a shard, a metrics-only exporter has no collector metrics at /metrics. What sets it apart is its
 	// single cluster, which is configured with flags and therefore named "default".
-	return metricsOnly && len(p.all(configValid)) == 1 && p.has(configValid, "name", "default")
+	return metricsOnly && len(p.all(collector.ConfigValid)) == 1 && p.has(collector.ConfigValid, "name", "default")
 }
 
 // checkScrapes checks that Prometheus has recently scraped an exporter.
@@ -92,7 +90,7 @@ func (r *report) checkScrapes(p *process) {
 	const advice = "with prometheus-operator, set operator.labels to the labels that your Prometheus selects; " +
 		"without it, add the scrape configuration that helm get notes prints"
 
-	lastScrape := p.first("etcdops_exporter_last_scrape_timestamp_seconds").value
+	lastScrape := p.first(collector.LastScrape).value
 	switch {
 	case lastScrape == 0:
 		r.add(failed, "scrapes", "Prometheus has not scraped the exporter since it started", advice, p.name())
@@ -124,7 +122,7 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 		switch {
 		case err != nil:
 			r.add(failed, "etcd metrics", "not forwarded from "+member+": "+shortError(err), advice, p.name())
-		case !native.has("etcd_server_has_leader"):
+		case !native.hasName("etcd_server_has_leader"):
 			r.add(failed, "etcd metrics", member+" does not serve etcd's metrics", advice, p.name())
 		default:
 			r.add(ok, "etcd metrics", "etcd's own metrics are being forwarded", "", p.name())
@@ -153,8 +151,8 @@ func (r *report) checkCluster(exporters []*process) {
 // checkMembers checks that the exporter that served m can reach every member. where is the name to show in
 // the report.
 func (r *report) checkMembers(m metrics, where string) {
-	endpoints := m.all("etcdops_endpoint_up")
-	unmonitored := int(m.first("etcdops_cluster_members_unmonitored").value)
+	endpoints := m.all(collector.EndpointUp)
+	unmonitored := int(m.first(collector.ClusterMembersUnmonitored).value)
 
 	reachesAll := unmonitored == 0
 	for _, up := range endpoints {
@@ -164,7 +162,7 @@ func (r *report) checkMembers(m metrics, where string) {
 		reachesAll = false
 
 		endpoint := up.labels["url"]
-		failure := m.first("etcdops_endpoint_failure", "url", endpoint).labels["reason"]
+		failure := m.first(collector.EndpointFailure, "url", endpoint).labels["reason"]
 		advice := "check that the member is running and reachable from the exporter's node"
 		if failure == "tls" || failure == "auth" {
 			advice = "check the exporter's log for the error, and correct its TLS settings or etcd credentials"
@@ -178,10 +176,10 @@ func (r *report) checkMembers(m metrics, where string) {
 	case unmonitored > 0:
 		r.add(failed, "members", "no endpoint is configured for "+english.Plural(unmonitored, "member", ""),
 			"set discover: true, or list all endpoints", where)
-	case reachesAll && !m.has("etcdops_member_info"):
+	case reachesAll && !m.has(collector.MemberInfo):
 		r.add(unknown, "members", "all endpoints are responding, but there is no member list", "", where)
 	case reachesAll:
-		started := len(m.all("etcdops_member_info")) - int(m.first("etcdops_cluster_members_unstarted").value)
+		started := len(m.all(collector.MemberInfo)) - int(m.first(collector.ClusterMembersUnstarted).value)
 		r.add(ok, "members", fmt.Sprintf("%d of %d are reachable", started, started), "", where)
 	}
 }
@@ -189,7 +187,7 @@ func (r *report) checkMembers(m metrics, where string) {
 // checkCollectors checks that none of an exporter's collectors is failing.
 func (r *report) checkCollectors(m metrics, where string) {
 	var failing []string
-	for _, s := range m.all(collectorSuccess) {
+	for _, s := range m.all(collector.CollectorSuccess) {
 		if s.value == 0 {
 			failing = append(failing, s.labels["collector"])
 		}
@@ -210,13 +208,13 @@ func (r *report) checkDisks(exporters []*process) {
 	watched := map[string]bool{}
 
 	for _, p := range exporters {
-		for _, s := range p.all("etcdops_member_info") {
+		for _, s := range p.all(collector.MemberInfo) {
 			names[s.labels["member_id"]] = cmp.Or(s.labels["member"], s.labels["member_id"])
 		}
-		for _, s := range p.all("etcdops_endpoint_info") {
+		for _, s := range p.all(collector.EndpointInfo) {
 			id := s.labels["member_id"]
 			responding[id] = true
-			watched[id] = watched[id] || p.has("etcdops_endpoint_disk_free_bytes", "url", s.labels["url"])
+			watched[id] = watched[id] || p.has(collector.EndpointDiskFreeBytes, "url", s.labels["url"])
 		}
 	}
 
@@ -242,8 +240,8 @@ func (r *report) checkDisks(exporters []*process) {
 func (r *report) checkKeys(exporters []*process) {
 	var enabled, counted bool
 	for _, p := range exporters {
-		enabled = enabled || p.has(collectorSuccess, "collector", "keyspace")
-		for _, s := range p.all("etcdops_keyspace_scan_success") {
+		enabled = enabled || p.has(collector.CollectorSuccess, "collector", "keyspace")
+		for _, s := range p.all(collector.KeyspaceScanSuccess) {
 			counted = true
 			prefix := s.labels["prefix"]
 			if s.value == 0 {
@@ -251,7 +249,7 @@ func (r *report) checkKeys(exporters []*process) {
 				continue
 			}
 
-			keys := int64(p.first("etcdops_keyspace_keys", "prefix", prefix).value)
+			keys := int64(p.first(collector.KeyspaceKeys, "prefix", prefix).value)
 			r.add(ok, "keys", "counted "+humanize.Comma(keys)+" under "+prefix, "", p.name())
 		}
 	}
@@ -272,11 +270,11 @@ func (r *report) checkCertificates(exporters []*process) {
 	var expired, usesTLS bool
 
 	for _, p := range exporters {
-		for _, s := range p.all("etcdops_endpoint_up") {
+		for _, s := range p.all(collector.EndpointUp) {
 			usesTLS = usesTLS || strings.HasPrefix(s.labels["url"], "https:")
 		}
 
-		for _, s := range p.all("etcdops_certificate_not_after_timestamp_seconds") {
+		for _, s := range p.all(collector.CertificateNotAfter) {
 			notAfter := time.Unix(int64(s.value), 0)
 			if notAfter.Before(p.now) {
 				expired = true
@@ -308,7 +306,7 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 		maxDetailed   = 10 // any additional clusters with problems are listed by name only
 	)
 
-	clusters := shard.all(configValid)
+	clusters := shard.all(collector.ConfigValid)
 	results := make([]report, len(clusters))
 
 	var probes errgroup.Group

@@ -8,10 +8,15 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/metric"
+	"github.com/etcdops/etcdops/internal/metric/remediator"
 )
 
 // maxHeartbeatAge matches EtcdRemediatorUnreachable. It is twice the Alertmanager route's repeat_interval.
 const maxHeartbeatAge = 20 * time.Minute
+
+// processStartTime is defined by the Prometheus client library, which has no variable for it.
+var processStartTime = &metric.Definition{Name: "process_start_time_seconds"}
 
 // checkRemediators checks that the remediators are running, able to act, and receiving alerts.
 func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
@@ -35,7 +40,7 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 
 		switch {
 		case p.err != nil: // already reported
-		case p.has("etcd_remediator_build_info"):
+		case p.hasName("etcd_remediator_build_info"):
 			running = append(running, p)
 		default:
 			r.add(failed, "remediator", p.service.Host+" is not an etcd_remediator", adviceCheckPort, p.name())
@@ -53,14 +58,14 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 // checkMode reports whether a remediator is allowed to change etcd.
 func (r *report) checkMode(p *process) {
 	switch {
-	case p.first("etcdops_remediation_state_writable").value == 0:
+	case p.first(remediator.StateWritable).value == 0:
 		r.add(failed, "mode", "only dry runs are allowed because the state cannot be written",
 			"check the remediator's log and its state directory on the node", p.name())
-	case p.first("etcdops_remediation_paused").value == 1:
+	case p.first(remediator.Paused).value == 1:
 		r.add(notWatched, "mode", "paused: nothing is remediated", "run etcd_remediator resume in the pod", p.name())
-	case p.first("etcdops_remediation_mode", "mode", "enforce").value == 1:
+	case p.first(remediator.Mode, "mode", "enforce").value == 1:
 		r.add(ok, "mode", "enforce: runs start automatically", "", p.name())
-	case p.first("etcdops_remediation_mode", "mode", "approve").value == 1:
+	case p.first(remediator.Mode, "mode", "approve").value == 1:
 		r.add(ok, "mode", "approve: each run waits for an operator's approval", "", p.name())
 	default:
 		r.add(notWatched, "mode", "plan: all runs are dry runs, so nothing is remediated",
@@ -72,13 +77,13 @@ func (r *report) checkMode(p *process) {
 func (r *report) checkPolicies(p *process) {
 	const advice = "check the remediator's log for the reason"
 
-	for _, s := range p.all("etcdops_remediation_cluster_config_valid") {
+	for _, s := range p.all(remediator.ClusterConfigValid) {
 		if s.value == 0 {
 			r.add(failed, "policies", "the configuration of cluster "+s.labels["cluster"]+" is invalid", advice, p.name())
 		}
 	}
 
-	for _, s := range p.all("etcdops_remediation_breaker_open") {
+	for _, s := range p.all(remediator.BreakerOpen) {
 		cluster := s.labels["cluster"]
 		policy := s.labels["policy"]
 		name := policy + " on cluster " + cluster
@@ -87,7 +92,7 @@ func (r *report) checkPolicies(p *process) {
 			r.add(notWatched, "policies", name+" is blocked because its last runs reclaimed too little space",
 				"find the cause, then run etcd_remediator resume in the pod", p.name())
 		}
-		if p.first("etcdops_remediation_lasting_refusals", "cluster", cluster, "policy", policy).value > 0 {
+		if p.first(remediator.LastingRefusals, "cluster", cluster, "policy", policy).value > 0 {
 			r.add(notWatched, "policies", name+" would be refused if its alert fired",
 				`to find the reason, search the remediator's log for "policy would be refused"`,
 				p.name())
@@ -101,10 +106,10 @@ func (r *report) checkHeartbeat(p *process) {
 	const advice = "check that EtcdRemediationHeartbeat is firing and that Alertmanager routes it to the remediator; " +
 		"with prometheus-operator, Alertmanager must select the AlertmanagerConfig without adding a namespace matcher"
 
-	lastHeartbeat := p.first("etcdops_remediation_heartbeat_timestamp_seconds").value
-	started := p.first("process_start_time_seconds").value
+	lastHeartbeat := p.first(remediator.HeartbeatTimestamp).value
+	started := p.first(processStartTime).value
 	requests := func(code string) float64 {
-		return p.first("etcdops_remediation_webhook_requests_total", "code", code).value
+		return p.first(remediator.WebhookRequests, "code", code).value
 	}
 	allRejected := requests("200") == 0 && requests("401")+requests("403") > 0
 

@@ -11,9 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	versioncollector "github.com/prometheus/client_golang/prometheus/collectors/version"
 
-	defs "github.com/etcdops/etcdops/cmd/etcd_remediator/metrics"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/metric"
+	defs "github.com/etcdops/etcdops/internal/metric/remediator"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/webhook"
 )

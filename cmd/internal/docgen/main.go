@@ -15,9 +15,9 @@ import (
 	"strings"
 	"text/template"
 
-	remediator "github.com/etcdops/etcdops/cmd/etcd_remediator/metrics"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric/remediator"
 )
 
 //go:embed *.tmpl

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package metrics defines the metrics of etcd_remediator. The definitions are kept apart from the code
-// that sets the values so that the documentation generator does not link any code that can modify etcd.
-package metrics
+// Package remediator defines the metrics of etcd_remediator. The definitions are kept apart from the code
+// that sets the values so that etcd_exporter and the documentation generator can refer to them without
+// linking any code that can modify etcd.
+package remediator
 
 import "github.com/etcdops/etcdops/internal/metric"
 
