@@ -65,6 +65,11 @@ linters:
             - {pkg: github.com/etcdops/etcdops/cmd/etcd_exporter, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/collector, desc: the remediator exports its own metrics}
+        docgen:
+          files: ["${config-path}/cmd/internal/**"]
+          deny:
+            - {pkg: github.com/etcdops/etcdops/cmd/etcd_, desc: the programs do not import each other}
+            - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
         drill:
           files: ["${config-path}/drill/**"]
           deny:
