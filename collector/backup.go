@@ -62,8 +62,8 @@ var (
 	)
 	backupMatchesCluster = gauge(
 		"backup_matches_cluster",
-		"Whether the newest snapshot was taken from this cluster (check=\"identity\") and contains recent data "+
-			"(check=\"age\"). Absent if the result is unknown.",
+		"Whether the newest snapshot was taken from this cluster (check=\"identity\") and its data was less than "+
+			"one backup interval old when the file was written (check=\"age\"). Absent if the result is unknown.",
 		"store", "check",
 	)
 	backupVerifiedTimestamp = gauge(
@@ -100,8 +100,8 @@ var (
 	)
 	BackupValidTimestamp = gauge(
 		"backup_valid_timestamp_seconds",
-		"Unix time of the newest valid snapshot. If the file was written with outdated data, the time of the "+
-			"data is reported instead.",
+		"Unix time of the newest valid snapshot. If its data was already outdated when the file was written, "+
+			"this is the time when the exporter first saw newer data in the cluster.",
 		"store",
 	)
 	backupUnverifiedTimestamp = gauge(

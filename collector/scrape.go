@@ -278,7 +278,9 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 		out.Add(rpcErrors, float64(count), call.Method, call.Code)
 	}
 
-	if len(only) == 0 { // all collectors were selected
+	// A filtered scrape reports success only for the collectors that it selected, and its partial results
+	// must not replace those on the status page.
+	if isUnfiltered := len(only) == 0; isUnfiltered {
 		out.AddBool(CollectorSuccess, true, requestsCollector)
 		s.last.Store(new(out.Results)) // store a copy because a pointer into out would keep the samples alive
 	}

@@ -48,8 +48,8 @@ type Store struct {
 	verifySlot chan struct{}
 	drillSlot  chan struct{}
 
-	// sniffed caches, for files that do not match the pattern, whether they look like snapshots. Only
-	// the holder of listSlot may access the map.
+	// sniffed records whether a file looks like a snapshot. It is used only for files that do not
+	// match the pattern. Hold listSlot to access it.
 	sniffed map[string]bool
 
 	mu          sync.Mutex

@@ -618,7 +618,7 @@ func TestWarnings(t *testing.T) {
 		},
 		"short history": {
 			policy: `matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`,
-			want:   "keep: with less than 5m",
+			want:   "keep: values below 5m",
 		},
 	}
 

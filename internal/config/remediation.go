@@ -301,8 +301,8 @@ var actionsByField = map[string][]string{
 	"min_quota_used": {ActionRecoverSpace},
 }
 
-// check validates the policy against the clusters in cfg and records which fields are set explicitly.
-func (p *Policy) check(at location, cfg *Config) {
+// recordExplicitFields records which of the fields in Explicit are set in the file.
+func (p *Policy) recordExplicitFields(at location) {
 	p.Explicit = Explicit{
 		StableFor:     at.field("stable_for").isSet(),
 		Settle:        at.field("defrag.settle").isSet(),
@@ -311,6 +311,11 @@ func (p *Policy) check(at location, cfg *Config) {
 		KeysPerSecond: at.field("prune_events.keys_per_second").isSet(),
 		MinQuotaUsed:  at.field("min_quota_used").isSet(),
 	}
+}
+
+// check validates the policy against the clusters in cfg and records which fields are set explicitly.
+func (p *Policy) check(at location, cfg *Config) {
+	p.recordExplicitFields(at)
 
 	checkName(at.field("name"), p.Name)
 	if p.Mode != "" && !slices.Contains(Modes, p.Mode) {
@@ -332,19 +337,23 @@ func (p *Policy) check(at location, cfg *Config) {
 	at.field("defrag.min_fragmentation").checkFraction(p.Defrag.MinFragmentation)
 	at.field("min_quota_used").checkFraction(p.MinQuotaUsed)
 	if p.Compact.Keep < 5*time.Minute {
-		at.field("compact.keep").warnf("with less than 5m, Kubernetes watches may fail and have to list all objects again")
+		at.field("compact.keep").warnf("values below 5m may cause Kubernetes watches to fail and relist all objects")
 	}
 
 	p.checkPruneEvents(at)
+	p.checkSnapshot(at)
+	p.checkClusters(at, cfg)
+}
 
+// checkSnapshot validates a snapshot policy. Without a store, such a policy can only take rescue snapshots
+// after quorum is lost.
+func (p *Policy) checkSnapshot(at location) {
 	matchesQuorumLost := slices.ContainsFunc(p.Matchers, func(m *labels.Matcher) bool {
 		return m.Name == "alertname" && m.Matches(QuorumLostAlert)
 	})
 	if p.OnlyRescues() && !matchesQuorumLost {
 		at.errorf("the snapshot field is required unless the policy matches %s: add snapshot: {store: NAME}", QuorumLostAlert)
 	}
-
-	p.checkClusters(at, cfg)
 }
 
 // checkPruneEvents validates the settings for deleting events.

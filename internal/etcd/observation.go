@@ -267,13 +267,13 @@ func (o *Observation) HasQuorum() Condition {
 // HasLeader checks whether any reachable voter reports a leader.
 func (o *Observation) HasLeader() Condition {
 	reportsLeader := func(e EndpointState) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }
-	isObservable := func(e EndpointState) bool { return !e.CannotConnect() }
+	hasKnownState := func(e EndpointState) bool { return !e.CannotConnect() }
 
 	switch {
 	case slices.ContainsFunc(o.Endpoints, reportsLeader):
 		return Condition{Status: True}
-	case !slices.ContainsFunc(o.Endpoints, isObservable):
-		return Condition{Status: Unknown, Reason: "cannot connect to any endpoint"}
+	case !slices.ContainsFunc(o.Endpoints, hasKnownState):
+		return Condition{Status: Unknown, Reason: "every endpoint failed with a TLS, authentication, or DNS error, or is not etcd"}
 	default:
 		return Condition{Status: False, Reason: "no reachable voter reports a leader"}
 	}

@@ -2,7 +2,7 @@
 function(groups, gallery)
   local page(name) = '[%s](runbooks/%s.md)' % [name, name];
   local alerts = [r for g in groups for r in g.rules if std.objectHas(r, 'alert')];
-  local join(rules, field) = std.join('/', std.uniq([field(r) for r in rules]));
+  local join(rules, field) = std.join(' or ', std.set([field(r) for r in rules]));
   local works(rules, source) =
     local matching = [r for r in rules if std.member(r.sources, source)];
     local needsRemediator = source == 'exporter' && rules[0].sources == ['remediator'];
@@ -37,7 +37,7 @@ function(groups, gallery)
     '',
     'This page is generated from mixin/ by `make generate`. The thresholds are set in [config.libsonnet](../mixin/config.libsonnet). See [how to install the alerts](alerting.md).',
     '',
-    "The three source columns show which sources an alert works with. Each alert uses the first source that has data, as described in [the mixin's README](../mixin/README.md#how-the-sources-are-combined). The `for` duration is only part of the time until an alert fires. The comparison below shows the measured totals.",
+    "The three source columns show which sources an alert works with. Each alert uses the first source that has data, as described in [the mixin's README](../mixin/README.md#how-the-sources-are-combined). An alert with several rules lists each severity and `for` duration. That duration is only part of the time until an alert fires. The comparison below shows the measured totals.",
     '',
     "| alert | severity | for | exporter | etcd's own metrics | API server | summary |",
     '|---|---|---|---|---|---|---|',
