@@ -19,11 +19,11 @@ var alarmActive = gauge(
 
 func alarmsCollector() Spec {
 	return Spec{
-		Name:    "alarms",
-		Help:    "Active alarms. They are read with Maintenance.Status, which writes nothing to the raft log.",
-		Default: true,
-		Metrics: []*metric.Definition{alarmActive},
-		New:     func(Deps) Update { return updateAlarms },
+		Name:             "alarms",
+		Help:             "Active alarms. They are read with Maintenance.Status, which writes nothing to the raft log.",
+		EnabledByDefault: true,
+		Metrics:          []*metric.Definition{alarmActive},
+		New:              func(Deps) UpdateFunc { return updateAlarms },
 	}
 }
 

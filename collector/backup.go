@@ -161,7 +161,7 @@ func backupCollector() Spec {
 		Name: "backup",
 		Help: "Age and validity of backups. Each store is listed in the background every check_interval. New " +
 			"snapshots are read once and compared with the cluster.",
-		Default: true,
+		EnabledByDefault: true,
 		Metrics: []*metric.Definition{
 			BackupStoreUp,
 			backupFiles,
@@ -192,7 +192,7 @@ func backupCollector() Spec {
 	}
 }
 
-func newBackupUpdate(d Deps) Update {
+func newBackupUpdate(d Deps) UpdateFunc {
 	if len(d.Backups) == 0 {
 		return nil
 	}
@@ -242,20 +242,20 @@ func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.C
 	ctx, cancel := context.WithTimeout(ctx, startTimesTimeout)
 	defer cancel()
 
-	store.Observe(cluster.Observe(ctx, etcd.Processes))
+	store.Observe(cluster.Observe(ctx, etcd.WithProcessInfo))
 }
 
 // addStore adds a store's metrics. It returns an error if the store or its restore drill result could not be
 // read.
 func addStore(out *Output, store backup.Config, status backup.StoreStatus) error {
 	out.Add(BackupInterval, store.Interval.Seconds(), store.Name)
-	if status.Checked.IsZero() { // the store has not been listed yet
+	if status.ListedAt.IsZero() { // the store has not been listed yet
 		return nil
 	}
 
 	out.AddBool(BackupStoreUp, status.Err == nil, store.Name)
-	if status.Files > 0 || !status.Partial() { // an unreadable store must not look empty
-		out.Add(backupFiles, float64(status.Files), store.Name)
+	if status.FileCount > 0 || !status.Partial() { // an unreadable store must not look empty
+		out.Add(backupFiles, float64(status.FileCount), store.Name)
 	}
 	for _, problem := range status.Problems {
 		out.Add(BackupProblem, 1, store.Name, problem.Reason)
@@ -264,11 +264,11 @@ func addStore(out *Output, store backup.Config, status backup.StoreStatus) error
 	if status.Newest != nil {
 		addNewestFile(out, store.Name, status.Newest)
 	}
-	if status.Valid != nil {
-		out.Add(BackupValidTimestamp, unixSeconds(status.Valid.Comparison.DataTime), store.Name)
+	if status.NewestValid != nil {
+		out.Add(BackupValidTimestamp, unixSeconds(status.NewestValid.Comparison.DataTime), store.Name)
 	}
-	if status.Unverified != nil {
-		out.Add(backupUnverifiedTimestamp, unixSeconds(status.Unverified.Time), store.Name)
+	if status.NewestUnverified != nil {
+		out.Add(backupUnverifiedTimestamp, unixSeconds(status.NewestUnverified.Time), store.Name)
 	}
 
 	if store.DrillResultFile != "" {
@@ -301,7 +301,7 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 		out.Add(backupVerifiedTimestamp, unixSeconds(verification.At), store)
 	}
 	out.AddCondition(backupMatchesCluster, f.Comparison.SameCluster, store, "identity")
-	out.AddCondition(backupMatchesCluster, f.Comparison.Current, store, "age")
+	out.AddCondition(backupMatchesCluster, f.Comparison.UpToDate, store, "age")
 
 	if verification.Size > 0 {
 		out.Add(backupUncompressedSizeBytes, float64(verification.Size), store)
@@ -309,7 +309,7 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 	if contents := verification.Contents; contents != nil {
 		out.Add(backupRevision, float64(contents.Revision), store)
 		out.Add(backupKeys, float64(contents.Keys), store)
-		out.Add(backupLeases, float64(contents.Leases().Entries), store)
+		out.Add(backupLeases, float64(contents.LeaseBucket().Entries), store)
 	}
 }
 
@@ -319,7 +319,7 @@ func addDrill(out *Output, store string, drill backup.DrillResult) {
 	out.Add(drillResources, float64(drill.Resources), store)
 	out.Add(drillObjects, float64(drill.Objects), store)
 
-	for phase, seconds := range drill.Recovery {
+	for phase, seconds := range drill.RecoverySeconds {
 		out.Add(drillRecovery, seconds, store, phase)
 	}
 	for reason, objects := range drill.Failures {
@@ -338,8 +338,8 @@ func addUsage(out *Output, store string, status backup.StoreStatus, keyspaces []
 		// prefix, which differs from the configured prefix if the API server uses a root other than
 		// /registry/.
 		prefix := k.Prefix
-		if i < len(out.Keys) {
-			prefix = out.Keys[i].Count().Prefix
+		if i < len(out.Keyspaces) {
+			prefix = out.Keyspaces[i].Count().Prefix
 		}
 		groups, leaf, other := status.Usage.Groups(prefix, k.MaxGroups)
 

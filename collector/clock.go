@@ -34,9 +34,9 @@ func clockCollector() Spec {
 		Name: "clock",
 		Help: "Clock skew between each member and the exporter. It is estimated in the background from the Date " +
 			"headers of HTTP responses.",
-		Default: true,
-		Metrics: []*metric.Definition{endpointClockSkew, endpointClockSkewError},
-		New: func(d Deps) Update {
+		EnabledByDefault: true,
+		Metrics:          []*metric.Definition{endpointClockSkew, endpointClockSkewError},
+		New: func(d Deps) UpdateFunc {
 			c := &clockTracker{deps: d, members: map[string]*memberClock{}}
 			return c.update
 		},
@@ -83,7 +83,7 @@ type memberClock struct {
 	job
 	url     string
 	cluster *etcd.Cluster
-	limit   *limit.Limit
+	limit   *limit.Limiter
 	ready   chan struct{} // closed after clockInitialSamples samples
 
 	mu                  sync.Mutex
@@ -193,7 +193,7 @@ func (m *memberClock) nextDelay() time.Duration {
 	if isConverging {
 		interval = clockFastInterval
 	}
-	return time.Until(m.estimator.Next(now.Add(interval)))
+	return time.Until(m.estimator.NextSampleTime(now.Add(interval)))
 }
 
 // addEstimate adds the current estimate to out. It returns an error if failed samples have left no usable

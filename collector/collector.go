@@ -28,13 +28,13 @@ const Namespace = "etcdops"
 
 // Spec describes a collector: a group of metrics that is enabled with --collector.NAME.
 type Spec struct {
-	Name    string
-	Help    string // what the collector exports and which requests it sends
-	Default bool   // whether the collector is enabled by default
-	Metrics []*metric.Definition
+	Name             string
+	Help             string // what the collector exports and which requests it sends
+	EnabledByDefault bool   // whether the collector is enabled by default
+	Metrics          []*metric.Definition
 
-	// Needs lists the optional parts of an observation that the collector reads.
-	Needs etcd.ObserveOption
+	// ObserveOptions lists the optional parts of an observation that the collector reads.
+	ObserveOptions etcd.ObserveOption
 
 	// Expensive collectors run on only one exporter per cluster; see ActiveExporter. Their New function must
 	// not start a job, because every exporter calls New, even if it does not run the collector.
@@ -42,12 +42,12 @@ type Spec struct {
 
 	// New prepares the collector for one cluster. It returns nil if there is nothing to collect, such as
 	// when no backup store is configured.
-	New func(Deps) Update
+	New func(Deps) UpdateFunc
 }
 
-// Update adds one scrape's metrics to out. It returns an error if some metrics could not be collected. An
+// UpdateFunc adds one scrape's metrics to out. It returns an error if some metrics could not be collected. An
 // endpoint that is down is reported by endpoint_up and is not an error.
-type Update func(o *etcd.Observation, out *Output) error
+type UpdateFunc func(o *etcd.Observation, out *Output) error
 
 // All returns all collectors, in the order in which they run and are documented.
 func All() []Spec {
@@ -86,10 +86,10 @@ type Deps struct {
 
 // Limits restricts concurrent work across all clusters. A nil field means no limit.
 type Limits struct {
-	Connecting   *limit.Limit // limits the first scrapes; see Scraper.Start
-	ClockSamples *limit.Limit // limits requests for a member's time
-	KeyCounts    *limit.Limit // limits key scans
-	Snapshots    *limit.Limit // limits snapshot verifications
+	Connecting   *limit.Limiter // limits the first scrapes; see Scraper.Start
+	ClockSamples *limit.Limiter // limits requests for a member's time
+	KeyCounts    *limit.Limiter // limits key scans
+	Snapshots    *limit.Limiter // limits snapshot verifications
 }
 
 func gauge(name, help string, labels ...string) *metric.Definition {

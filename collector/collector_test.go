@@ -173,7 +173,7 @@ func TestStatusHealthMembersAlarms(t *testing.T) {
 		"unstarted voter": {
 			collector: "members",
 			change: func(o *etcd.Observation) {
-				list := o.Endpoints[0].List
+				list := o.Endpoints[0].MemberList
 				list.Members = append(list.Members, etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}})
 			},
 			want: map[string]float64{
@@ -225,7 +225,7 @@ func TestStatusHealthMembersAlarms(t *testing.T) {
 			if test.change != nil {
 				test.change(o)
 			}
-			o.Join(nil, nil)
+			o.DeriveMembers(nil, nil)
 
 			spec := specNamed(test.collector)
 			update := spec.New(Deps{})
@@ -246,7 +246,7 @@ func TestHostileLabels(t *testing.T) {
 	for _, text := range texts {
 		o := etcdtest.Cluster(2)
 		o.Endpoints[0].Status.Version = text
-		list := o.Endpoints[0].List
+		list := o.Endpoints[0].MemberList
 		list.Members = append(list.Members,
 			etcd.Member{ID: 1, Name: text, PeerURLs: []string{text, text}},
 			etcd.Member{ID: 2, Name: text + "\xff"},
@@ -257,7 +257,7 @@ func TestHostileLabels(t *testing.T) {
 			{MemberID: 8, Type: text + "\xff"},
 			{MemberID: 8, Type: text + "\xfe"},
 		}
-		o.Join(nil, nil)
+		o.DeriveMembers(nil, nil)
 
 		for _, name := range []string{"status", "health", "members", "alarms"} {
 			spec := specNamed(name)
@@ -346,7 +346,7 @@ func TestDefaultCollectors(t *testing.T) {
 		if spec.Help == "" {
 			t.Errorf("the %s collector has no help text", spec.Name)
 		}
-		if spec.Default {
+		if spec.EnabledByDefault {
 			enabled = append(enabled, spec.Name)
 		}
 	}
@@ -375,7 +375,7 @@ func TestCompareHashes(t *testing.T) {
 
 	for name, test := range tests {
 		o := etcdtest.Cluster(3)
-		o.Join(nil, nil)
+		o.DeriveMembers(nil, nil)
 		byMember := map[uint64]etcd.KVHash{}
 		for i, hash := range test.hashes {
 			byMember[uint64(i+1)] = hash // member IDs start at 1
@@ -469,11 +469,11 @@ func TestBackup(t *testing.T) {
 
 		// A drill finishes, and the directory disappears.
 		must(t, backup.WriteDrillResult(drillFile, backup.DrillResult{
-			Success:  true,
-			Time:     time.Unix(900_000_000, 0),
-			Objects:  7,
-			Recovery: map[string]float64{"start etcd": 1.5},
-			Failures: map[string]int64{"unknown_api": 2},
+			Success:         true,
+			Time:            time.Unix(900_000_000, 0),
+			Objects:         7,
+			RecoverySeconds: map[string]float64{"start etcd": 1.5},
+			Failures:        map[string]int64{"unknown_api": 2},
 		}))
 		must(t, errors.Join(os.Rename(file, file+".gone"), os.Rename(dir, dir+"-gone")))
 		got, err = scrapeAfter(time.Minute)

@@ -20,12 +20,12 @@ var (
 
 func compactionCollector() Spec {
 	return Spec{
-		Name:    "compaction",
-		Help:    "Current and compacted revision. The compacted revision is found by bisection with count-only KV.Range requests.",
-		Default: true,
-		Needs:   etcd.Compaction,
-		Metrics: []*metric.Definition{clusterRevision, clusterCompactRevision},
-		New:     func(Deps) Update { return updateCompaction },
+		Name:             "compaction",
+		Help:             "Current and compacted revision. The compacted revision is found by bisection with count-only KV.Range requests.",
+		EnabledByDefault: true,
+		ObserveOptions:   etcd.WithCompactRevision,
+		Metrics:          []*metric.Definition{clusterRevision, clusterCompactRevision},
+		New:              func(Deps) UpdateFunc { return updateCompaction },
 	}
 }
 

@@ -18,8 +18,8 @@ type Disk struct {
 	Free float64 // bytes available to unprivileged users
 	Size float64 // total bytes
 
-	LimitsInodes bool // false if inodes are allocated on demand, as in btrfs
-	FreeInodes   float64
+	HasInodeLimit bool // false if inodes are allocated on demand, as in btrfs
+	FreeInodes    float64
 
 	device string // identifies the file system
 }
@@ -57,7 +57,7 @@ func addDisks(out *Output, url, dataDir, walDir string) error {
 	}
 
 	for _, d := range out.Disks[url] {
-		if d.LimitsInodes {
+		if d.HasInodeLimit {
 			out.Add(endpointDiskFreeInodes, d.FreeInodes, url, d.Name())
 		}
 	}
@@ -80,10 +80,10 @@ func readDisk(dir string) (*Disk, error) {
 	}
 
 	return &Disk{
-		Free:         float64(space.FreeBytes),
-		Size:         float64(space.TotalBytes),
-		LimitsInodes: space.TotalInodes > 0,
-		FreeInodes:   float64(space.FreeInodes),
-		device:       fmt.Sprint(stat.Dev), // the type of Dev depends on the platform
+		Free:          float64(space.FreeBytes),
+		Size:          float64(space.TotalBytes),
+		HasInodeLimit: space.TotalInodes > 0,
+		FreeInodes:    float64(space.FreeInodes),
+		device:        fmt.Sprint(stat.Dev), // the type of Dev depends on the platform
 	}, nil
 }

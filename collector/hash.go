@@ -34,10 +34,10 @@ func hashCollector() Spec {
 		Name: "hash",
 		Help: "Data consistency between voters. At least 30s after a compaction, Maintenance.HashKV is called on " +
 			"one voter at a time. Requires etcd 3.5.5 or later, and the root role if authentication is enabled.",
-		Expensive: true,
-		Needs:     etcd.Compaction,
-		Metrics:   []*metric.Definition{clusterHashConsistent, clusterHashRevision, clusterHashTimestamp},
-		New: func(d Deps) Update {
+		Expensive:      true,
+		ObserveOptions: etcd.WithCompactRevision,
+		Metrics:        []*metric.Definition{clusterHashConsistent, clusterHashRevision, clusterHashTimestamp},
+		New: func(d Deps) UpdateFunc {
 			h := &hashChecker{cluster: d.Cluster}
 			h.job = job{jobs: d.Jobs, log: d.Log, run: h.check, idleTimeout: hashIdleTimeout}
 			return h.update

@@ -32,16 +32,16 @@ func healthCollector() Spec {
 		Name: "health",
 		Help: "Health of each endpoint. It is checked with one linearizable and one serializable count-only " +
 			"KV.Range request.",
-		Default: true,
-		Metrics: []*metric.Definition{endpointHealthy, endpointCheckDuration},
-		New:     func(Deps) Update { return new(healthTracker).update },
+		EnabledByDefault: true,
+		Metrics:          []*metric.Definition{endpointHealthy, endpointCheckDuration},
+		New:              func(Deps) UpdateFunc { return new(healthTracker).update },
 	}
 }
 
-// SlowRead is the linearizable read latency above which the EtcdRequestsSlow alert fires by default.
-const SlowRead = 250 * time.Millisecond
+// SlowReadThreshold is the linearizable read latency above which the EtcdRequestsSlow alert fires by default.
+const SlowReadThreshold = 250 * time.Millisecond
 
-// SlowReads counts consecutive linearizable reads that succeeded but took longer than SlowRead.
+// SlowReads counts consecutive linearizable reads that succeeded but took longer than SlowReadThreshold.
 type SlowReads struct {
 	Since time.Time
 	Count int
@@ -62,7 +62,7 @@ func (h *healthTracker) recordSlowReads(o *etcd.Observation) map[string]SlowRead
 	h.slow = map[string]SlowReads{}
 	for _, e := range o.Endpoints {
 		succeeded := e.Up() && e.ReadErr == nil
-		if !succeeded || e.ReadTook <= SlowRead {
+		if !succeeded || e.ReadTook <= SlowReadThreshold {
 			continue
 		}
 

@@ -83,8 +83,8 @@ func keyspaceCollector() Spec {
 		Name: "keyspace",
 		Help: "Number of keys by group. Keys are counted in the background, preferably on a follower, with " +
 			"serializable KV.Range requests that transfer no values.",
-		Default:   true,
-		Expensive: true,
+		EnabledByDefault: true,
+		Expensive:        true,
 		Metrics: []*metric.Definition{
 			KeyspaceKeys,
 			keyspaceGroupKeys,
@@ -97,7 +97,7 @@ func keyspaceCollector() Spec {
 	}
 }
 
-func newKeyspaceUpdate(d Deps) Update {
+func newKeyspaceUpdate(d Deps) UpdateFunc {
 	if len(d.Keyspaces) == 0 {
 		return nil
 	}
@@ -136,12 +136,12 @@ func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 func (s *keyspaceSet) unmatchedKeys() int64 {
 	for _, k := range s.keyspaces {
 		hasKeys := k.ownCount().Keys > 0
-		foundKeysElsewhere := k.keysElsewhere.Load() > 0
+		foundKeysElsewhere := k.keysOutsidePrefix.Load() > 0
 		if hasKeys || !foundKeysElsewhere {
 			return 0
 		}
 	}
-	return s.keyspaces[0].keysElsewhere.Load()
+	return s.keyspaces[0].keysOutsidePrefix.Load()
 }
 
 // warnIfUnmatched logs a one-time warning if no key is under a configured prefix.
@@ -164,15 +164,15 @@ type Keyspace struct {
 	config.Keyspace
 	job
 	cluster *etcd.Cluster
-	limit   *limit.Limit
+	limit   *limit.Limiter
 	counter *keyspace.Counter
 	set     *keyspaceSet
 
 	// lastRequestTime is how long the previous scan spent waiting for requests.
 	lastRequestTime time.Duration
-	// keysElsewhere is the number of keys outside the prefix. It is updated only when the prefix has no
+	// keysOutsidePrefix is the number of keys outside the prefix. It is updated only when the prefix has no
 	// keys.
-	keysElsewhere atomic.Int64
+	keysOutsidePrefix atomic.Int64
 
 	mu              sync.Mutex
 	lastObservation *etcd.Observation
@@ -188,20 +188,20 @@ type KeyCount struct {
 	Attempted  bool          // whether any scan has finished, successfully or not
 	Err        error         // error from the latest scan
 
-	// Unmatched is the number of keys in etcd if no key is under a configured prefix, and 0 otherwise. It is
+	// UnmatchedKeys is the number of keys in etcd if no key is under a configured prefix, and 0 otherwise. It is
 	// set only for the first prefix.
-	Unmatched int64
+	UnmatchedKeys int64
 }
 
 // Hint returns advice for the user if the prefixes match no keys, and "" otherwise.
 func (c KeyCount) Hint() string {
-	if c.Unmatched == 0 {
+	if c.UnmatchedKeys == 0 {
 		return ""
 	}
 
 	return fmt.Sprintf("The configured prefixes match none of the %s keys. "+
 		"To count them by group, add your application's prefix to keyspaces in the configuration file.",
-		humanize.Comma(c.Unmatched))
+		humanize.Comma(c.UnmatchedKeys))
 }
 
 // Count returns the result of the latest scan.
@@ -209,12 +209,12 @@ func (k *Keyspace) Count() KeyCount {
 	c := k.ownCount()
 	isFirstPrefix := k.set != nil && k == k.set.keyspaces[0]
 	if isFirstPrefix {
-		c.Unmatched = k.set.unmatchedKeys()
+		c.UnmatchedKeys = k.set.unmatchedKeys()
 	}
 	return c
 }
 
-// ownCount is like Count but omits Unmatched, which depends on the other prefixes.
+// ownCount is like Count but omits UnmatchedKeys, which depends on the other prefixes.
 func (k *Keyspace) ownCount() KeyCount {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -230,7 +230,7 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	k.mu.Unlock()
 	k.keepRunning()
 
-	out.Keys = append(out.Keys, k)
+	out.Keyspaces = append(out.Keyspaces, k)
 	c := k.Count()
 	if !c.Attempted {
 		return nil
@@ -246,14 +246,14 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	out.Add(keyspaceScanDuration, c.Took.Seconds(), prefix)
 
 	out.Add(KeyspaceKeys, float64(c.Keys), prefix)
-	if c.Unmatched > 0 {
+	if c.UnmatchedKeys > 0 {
 		// These keys are not grouped, because an unknown application's key names may be private.
-		out.Add(KeyspaceKeys, float64(c.Unmatched), "")
+		out.Add(KeyspaceKeys, float64(c.UnmatchedKeys), "")
 	}
 
 	out.Add(keyspaceGroups, float64(c.TotalGroups), prefix)
-	out.Add(keyspaceGroupKeys, float64(c.Other), prefix, otherGroup)
-	out.Add(keyspaceGroupKeys, float64(c.Leaf), prefix, leafGroup)
+	out.Add(keyspaceGroupKeys, float64(c.OtherKeys), prefix, otherGroup)
+	out.Add(keyspaceGroupKeys, float64(c.LeafKeys), prefix, leafGroup)
 	for _, g := range c.Groups {
 		out.Add(keyspaceGroupKeys, float64(g.Keys), prefix, keyspace.Label(g.Name))
 	}
@@ -343,7 +343,7 @@ func (k *Keyspace) handleEmptyPrefix(ctx context.Context, api keyspace.API) (swi
 		k.log.Debug("cannot look for keys outside the prefix", "prefix", k.Prefix, "err", err)
 	}
 
-	k.keysElsewhere.Store(keysElsewhere)
+	k.keysOutsidePrefix.Store(keysElsewhere)
 	if newPrefix == "" {
 		return false
 	}
@@ -378,7 +378,7 @@ func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (newPrefix 
 	}
 
 	// This is a Kubernetes cluster, but the prefix is outside the API server's root.
-	keys, err = k.set.finder.Keys(ctx, api)
+	keys, err = k.set.finder.CountKeys(ctx, api)
 	return "", keys, err
 }
 

@@ -102,7 +102,7 @@ func (o Options) collectorNames() ([]string, error) {
 	var known, defaults []string
 	for _, spec := range All() {
 		known = append(known, spec.Name)
-		if spec.Default {
+		if spec.EnabledByDefault {
 			defaults = append(defaults, spec.Name)
 		}
 	}

@@ -90,9 +90,9 @@ var (
 
 func membersCollector() Spec {
 	return Spec{
-		Name:    "members",
-		Help:    "Membership, quorum, and agreement between voters, from serializable Cluster.MemberList requests.",
-		Default: true,
+		Name:             "members",
+		Help:             "Membership, quorum, and agreement between voters, from serializable Cluster.MemberList requests.",
+		EnabledByDefault: true,
 		Metrics: []*metric.Definition{
 			clusterMembers,
 			ClusterMembersUnstarted,
@@ -109,7 +109,7 @@ func membersCollector() Spec {
 			clusterEndpointsUnlisted,
 			ClusterMembersUnmonitored,
 		},
-		New: func(Deps) Update { return updateMembers },
+		New: func(Deps) UpdateFunc { return updateMembers },
 	}
 }
 
@@ -124,9 +124,9 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 
 	var errs []error
 	for _, e := range o.Endpoints {
-		lacksList := e.Up() && e.List == nil
-		if lacksList && !errors.Is(e.ListErr, etcd.ErrLearner) { // learners reject MemberList requests
-			errs = append(errs, e.ListErr)
+		lacksList := e.Up() && e.MemberList == nil
+		if lacksList && !errors.Is(e.MemberListErr, etcd.ErrLearner) { // learners reject MemberList requests
+			errs = append(errs, e.MemberListErr)
 		}
 	}
 	return errors.Join(errs...)

@@ -17,15 +17,15 @@ import (
 // Results holds a scrape's findings in the form that the status page needs.
 type Results struct {
 	*etcd.Observation
-	Clocks         map[string]ClockSkew // by endpoint
-	Disks          map[string][]Disk    // by endpoint
-	Certificates   []Certificate        // sorted by expiration date
-	SlowReads      map[string]SlowReads // by endpoint
-	Hash           *HashResult          // nil if the members' data has not been compared
-	ActiveExporter *ActiveExporter      // nil unless every member has its own exporter
-	Keys           []*Keyspace
-	Backups        []*backup.Store
-	Failing        map[string]error // by collector name
+	Clocks          map[string]ClockSkew // by endpoint
+	Disks           map[string][]Disk    // by endpoint
+	Certificates    []Certificate        // sorted by expiration date
+	SlowReads       map[string]SlowReads // by endpoint
+	Hash            *HashResult          // nil if the members' data has not been compared
+	ActiveExporter  *ActiveExporter      // nil unless every member has its own exporter
+	Keyspaces       []*Keyspace
+	Backups         []*backup.Store
+	CollectorErrors map[string]error // by collector name
 }
 
 // Output collects one scrape's samples and results.
@@ -38,10 +38,10 @@ type Output struct {
 func newOutput(o *etcd.Observation) *Output {
 	return &Output{
 		Results: Results{
-			Observation: o,
-			Clocks:      map[string]ClockSkew{},
-			Disks:       map[string][]Disk{},
-			Failing:     map[string]error{},
+			Observation:     o,
+			Clocks:          map[string]ClockSkew{},
+			Disks:           map[string][]Disk{},
+			CollectorErrors: map[string]error{},
 		},
 		seen: map[string]bool{},
 	}

@@ -75,7 +75,7 @@ type Scraper struct {
 	inFlight singleflight.Group
 	last     atomic.Pointer[Results]
 
-	connecting *limit.Limit
+	connecting *limit.Limiter
 	started    chan struct{} // closed when the scraper may connect; nil if there is no limit
 
 	mu         sync.Mutex
@@ -85,8 +85,8 @@ type Scraper struct {
 
 type enabledCollector struct {
 	Spec
-	update  Update
-	standby *standby // replaces update if only one exporter per cluster runs the collector
+	update  UpdateFunc
+	standby *standbyCollector // replaces update if only one exporter per cluster runs the collector
 }
 
 // NewScraper returns a Scraper that runs the named collectors. Unknown names are ignored.
@@ -113,7 +113,7 @@ func NewScraper(names []string, deps Deps) *Scraper {
 			continue
 		}
 		if spec.Expensive && s.localEndpoint != "" {
-			enabled.standby = &standby{spec: spec, deps: deps}
+			enabled.standby = &standbyCollector{spec: spec, deps: deps}
 		}
 		s.enabled = append(s.enabled, enabled)
 	}
@@ -214,7 +214,7 @@ func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 	var needs etcd.ObserveOption
 	for _, c := range s.enabled {
 		if isSelected(c.Name, only) {
-			needs |= c.Needs
+			needs |= c.ObserveOptions
 		}
 	}
 
@@ -232,7 +232,7 @@ func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 	defer cancel()
 	o := s.cluster.Observe(requestCtx, needs)
 
-	if o.Starved {
+	if o.CPUStarved {
 		s.logStateChange(requestsCollector, errStarved)
 		return failedScrapeSamples()
 	}
@@ -297,7 +297,7 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	start := time.Now()
 	err := recoverPanic(func() error { return update(o, out) })
 	if err != nil {
-		out.Failing[c.Name] = err
+		out.CollectorErrors[c.Name] = err
 	}
 	s.logStateChange(c.Name, err)
 

@@ -24,7 +24,7 @@ func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 	for _, m := range o.Voters() {
 		// Do not fail over if the member is merely busy, because another exporter would have to count
 		// all keys from scratch.
-		isAlive := m.Up() || m.Stalled || m.Failure == etcd.ReasonDefragmenting
+		isAlive := m.Up() || m.Stalled || m.FailureReason == etcd.ReasonDefragmenting
 		if !isAlive {
 			continue
 		}
@@ -38,18 +38,18 @@ func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 	return ActiveExporter{}
 }
 
-// standby runs an expensive collector only while this process is the active exporter.
-type standby struct {
+// standbyCollector runs an expensive collector only while this process is the active exporter.
+type standbyCollector struct {
 	spec Spec
 	deps Deps
 
 	mu     sync.Mutex
-	update Update // nil while another exporter is active
+	update UpdateFunc // nil while another exporter is active
 	cancel context.CancelFunc
 }
 
 // activate returns the collector's update function, creating it if the collector was inactive.
-func (s *standby) activate() Update {
+func (s *standbyCollector) activate() UpdateFunc {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -63,7 +63,7 @@ func (s *standby) activate() Update {
 }
 
 // deactivate cancels the collector's background jobs and discards its results.
-func (s *standby) deactivate() {
+func (s *standbyCollector) deactivate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -14,7 +14,7 @@ import (
 func TestJobsEndWithTheDuty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		running := 0
-		startJob := func(d Deps) Update {
+		startJob := func(d Deps) UpdateFunc {
 			d.Jobs.Go(func(ctx context.Context) {
 				running++
 				<-ctx.Done()
@@ -23,7 +23,7 @@ func TestJobsEndWithTheDuty(t *testing.T) {
 			return func(*etcd.Observation, *Output) error { return nil }
 		}
 		jobs := NewJobs(t.Context())
-		s := &standby{spec: Spec{New: startJob}, deps: Deps{Jobs: jobs}}
+		s := &standbyCollector{spec: Spec{New: startJob}, deps: Deps{Jobs: jobs}}
 
 		activate := func() { s.activate() }
 		steps := []struct {

@@ -121,9 +121,9 @@ var (
 
 func statusCollector() Spec {
 	return Spec{
-		Name:    "status",
-		Help:    "Status of each endpoint, from Maintenance.Status.",
-		Default: true,
+		Name:             "status",
+		Help:             "Status of each endpoint, from Maintenance.Status.",
+		EnabledByDefault: true,
 		Metrics: []*metric.Definition{
 			EndpointUp,
 			EndpointInfo,
@@ -145,7 +145,7 @@ func statusCollector() Spec {
 			endpointWALDiskFreeBytes,
 			endpointWALDiskSizeBytes,
 		},
-		New: func(d Deps) Update {
+		New: func(d Deps) UpdateFunc {
 			return func(o *etcd.Observation, out *Output) error { return updateStatus(o, out, d) }
 		},
 	}
@@ -162,7 +162,7 @@ func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 
 		out.AddBool(EndpointUp, e.Up(), e.URL)
 		if !e.Up() {
-			out.Add(EndpointFailure, 1, e.URL, string(e.Failure))
+			out.Add(EndpointFailure, 1, e.URL, string(e.FailureReason))
 			continue
 		}
 
@@ -186,7 +186,7 @@ func addStatus(out *Output, url, memberName string, s etcd.Status) {
 	clusterID := etcd.FormatID(s.ClusterID)
 	out.Add(EndpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
 	for _, issue := range etcd.KnownIssues(s.Version) {
-		out.Add(endpointKnownIssue, 1, url, issue.Number, issue.Severity)
+		out.Add(endpointKnownIssue, 1, url, issue.ID, issue.Severity)
 	}
 
 	out.Add(endpointDBSizeBytes, float64(s.DBSize), url)

@@ -37,10 +37,10 @@ func tlsCollector() Spec {
 		Name: "tls",
 		Help: "Certificate expiry. Each URL is checked with at most one TLS handshake every 10 minutes, and files " +
 			"are read on every scrape.",
-		Default: true,
-		Needs:   etcd.Certificates,
-		Metrics: []*metric.Definition{CertificateNotAfter, certificateNotBefore},
-		New: func(d Deps) Update {
+		EnabledByDefault: true,
+		ObserveOptions:   etcd.WithCertificates,
+		Metrics:          []*metric.Definition{CertificateNotAfter, certificateNotBefore},
+		New: func(d Deps) UpdateFunc {
 			return func(o *etcd.Observation, out *Output) error { return updateTLS(o, out, d) }
 		},
 	}
@@ -61,7 +61,7 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	for _, e := range o.Endpoints {
 		// An unreachable endpoint's cached certificate may be stale. An endpoint that fails with a TLS or
 		// authentication error is still reachable, and its certificate may be the cause of the failure.
-		isReachable := e.Up() || e.Failure == etcd.ReasonTLS || e.Failure == etcd.ReasonAuth
+		isReachable := e.Up() || e.FailureReason == etcd.ReasonTLS || e.FailureReason == etcd.ReasonAuth
 		if isReachable {
 			all = appendChain(all, "server", e.URL, e.Certificates)
 		}

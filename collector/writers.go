@@ -39,7 +39,7 @@ func writersCollector() Spec {
 			"Requires read permission for all keys if authentication is enabled.",
 		Expensive: true,
 		Metrics:   []*metric.Definition{keyspaceWritesPerSecond, keyspaceWritesTimestamp},
-		New: func(d Deps) Update {
+		New: func(d Deps) UpdateFunc {
 			w := &writeSampler{cluster: d.Cluster}
 			w.job = job{jobs: d.Jobs, log: d.Log, run: w.sample, idleTimeout: 2 * writersInterval}
 			return w.update

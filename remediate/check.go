@@ -30,22 +30,22 @@ func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 		return Verdict{Guard: g.Name, Verdict: VerdictAllow, Reason: display.Printable(err.Error())}
 	}
 	if b, ok := AsBlocked(err); ok {
-		return Verdict{Guard: g.Name, Verdict: VerdictRefuse, Reason: display.Printable(b.Reason), Ends: b.After}
+		return Verdict{Guard: g.Name, Verdict: VerdictRefuse, Reason: display.Printable(b.Reason), RetryAfter: b.RetryAfter}
 	}
 	return Verdict{Guard: g.Name, Verdict: VerdictError, Reason: display.Printable(err.Error())}
 }
 
-// Lasting reports whether the verdict is a refusal that is not expected to clear on its own.
-func (v Verdict) Lasting() bool { return v.Verdict != VerdictAllow && v.Ends == 0 }
+// IsPersistentRefusal reports whether the verdict is a refusal that is not expected to clear on its own.
+func (v Verdict) IsPersistentRefusal() bool { return v.Verdict != VerdictAllow && v.RetryAfter == 0 }
 
 // worseThan reports whether v is more severe than other. The order, from most to least severe, is a persistent
 // refusal, a temporary refusal (the longer, the worse), a warning, and no objection.
 func (v Verdict) worseThan(other Verdict) bool {
 	switch {
-	case v.Lasting() || other.Lasting():
-		return !other.Lasting()
-	case v.Ends != other.Ends:
-		return v.Ends > other.Ends
+	case v.IsPersistentRefusal() || other.IsPersistentRefusal():
+		return !other.IsPersistentRefusal()
+	case v.RetryAfter != other.RetryAfter:
+		return v.RetryAfter > other.RetryAfter
 	default:
 		return v.Reason != "" && other.Reason == ""
 	}
@@ -57,7 +57,7 @@ func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) [
 	for i, g := range guards {
 		verdicts[i] = Verdict{Guard: g.Name, Verdict: VerdictAllow}
 		for _, s := range steps {
-			if !g.appliesTo(c, s) || verdicts[i].Lasting() {
+			if !g.appliesTo(c, s) || verdicts[i].IsPersistentRefusal() {
 				continue
 			}
 			if v := g.verdict(ctx, c, s); v.worseThan(verdicts[i]) {
@@ -80,13 +80,13 @@ func worstRefusal(verdicts []Verdict) error {
 	if worst.Verdict == VerdictAllow {
 		return nil
 	}
-	return &Blocked{Guard: worst.Guard, Reason: worst.Reason, After: worst.Ends}
+	return &Blocked{Guard: worst.Guard, Reason: worst.Reason, RetryAfter: worst.RetryAfter}
 }
 
-// isLasting reports whether err is an error other than a temporary refusal.
-func isLasting(err error) bool {
+// isPersistentError reports whether err is an error other than a temporary refusal.
+func isPersistentError(err error) bool {
 	if b, ok := AsBlocked(err); ok {
-		return b.After == 0
+		return b.RetryAfter == 0
 	}
 	return err != nil
 }
@@ -97,8 +97,8 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	// Evaluate the guards as they would be when the policy acts. A policy that sets min_quota_used acts before
 	// the NOSPACE alarm is raised, which counts as maintenance rather than as an outage.
 	actsBeforeAlarm := c.Policy.Explicit.MinQuotaUsed && !c.Observation.NoSpace()
-	actsOnAlarm := c.Policy.EndsOutage() && !actsBeforeAlarm
-	c.Outage = actsOnAlarm || c.OnlyRescues() || c.NeedsRescue()
+	actsOnAlarm := c.Policy.CanClearNoSpace() && !actsBeforeAlarm
+	c.Outage = actsOnAlarm || c.IsRescueOnly() || c.NeedsRescue()
 
 	return Check(ctx, &c, guards, preflightSteps(&c)...)
 }

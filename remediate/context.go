@@ -17,12 +17,12 @@ import (
 
 // RunContext holds the mutable state of one run: its cluster, its policy, and the newest observation.
 type RunContext struct {
-	Name     string
-	Address  string            // hash of the endpoints; changes if the name is reused for another cluster
-	DataDirs map[string]string // data directories on this host, by client URL
-	Backups  []*backup.Store
-	Live     Live
-	History  History
+	ClusterName   string
+	EndpointsHash string            // hash of the endpoints; changes if the name is reused for another cluster
+	DataDirs      map[string]string // data directories on this host, by client URL
+	Backups       []*backup.Store
+	Client        ClusterClient
+	History       History
 	// DefaultRescueDirectory receives rescue snapshots if no backup store is writable. It is optional.
 	DefaultRescueDirectory string
 
@@ -33,22 +33,22 @@ type RunContext struct {
 	Ledger      Ledger
 	Now         func() time.Time
 
-	// StillAllowed returns an error if a long-running step must stop, for example because the remediator has
+	// CheckStillAllowed returns an error if a long-running step must stop, for example because the remediator has
 	// been paused.
-	StillAllowed func(ctx context.Context, s *Step) error
-	// Progress tells the operator what the run is doing.
-	Progress func(format string, args ...any)
+	CheckStillAllowed func(ctx context.Context, s *Step) error
+	// ReportProgress tells the operator what the run is doing.
+	ReportProgress func(format string, args ...any)
 }
 
 // Observe replaces c.Observation with a new observation.
-func (c *RunContext) Observe(ctx context.Context) { c.Observation = c.Live.Observe(ctx) }
+func (c *RunContext) Observe(ctx context.Context) { c.Observation = c.Client.Observe(ctx) }
 
-// Keys returns an API that reads keys from the member at url.
-func (c *RunContext) Keys(url string) keyspace.API { return memberKeys{live: c.Live, url: url} }
+// KeyReader returns an API that reads keys from the member at url.
+func (c *RunContext) KeyReader(url string) keyspace.API { return memberKeys{live: c.Client, url: url} }
 
 // memberKeys implements keyspace.API for one member.
 type memberKeys struct {
-	live Live
+	live ClusterClient
 	url  string
 }
 
@@ -60,7 +60,7 @@ func (k memberKeys) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 // It is always false for actions that cannot disarm the alarm.
 func (c *RunContext) AlarmChanged() bool {
 	alarmsKnown := c.Observation.AlarmsErr == nil
-	if !c.Policy.EndsOutage() || !alarmsKnown {
+	if !c.Policy.CanClearNoSpace() || !alarmsKnown {
 		return false
 	}
 	return c.Observation.NoSpace() != c.Outage
@@ -73,15 +73,15 @@ func (c *RunContext) AlarmSteps() []*Step {
 
 	steps := slices.Clone(c.Run.Steps)
 	for _, r := range c.Ledger.Runs {
-		isRecovery := r.Applied() && r.Outage() && !r.Rescues()
-		isEarlierRun := r.Cluster == c.Name && r.ID != c.Run.ID
+		isRecovery := r.HasStartedChanges() && r.Outage() && !r.IsRescue()
+		isEarlierRun := r.Cluster == c.ClusterName && r.ID != c.Run.ID
 		if !isEarlierRun || !isRecovery {
 			continue
 		}
 
 		// The ledger is sorted newest first, so once a run belongs to an earlier alarm, all remaining runs do
 		// too.
-		earlierAlarm := r.Last(StepDisarm) != nil || r.StartedAt.Before(lastWritable)
+		earlierAlarm := r.LastSuccessfulStep(StepDisarm) != nil || r.StartedAt.Before(lastWritable)
 		if earlierAlarm {
 			break
 		}
@@ -94,16 +94,16 @@ func (c *RunContext) AlarmSteps() []*Step {
 // after keys are deleted, or after a member is restarted, defragmented, or given a different quota.
 func Fingerprint(o *etcd.Observation) string {
 	parts := []any{o.Revision()}
-	for _, m := range o.Reachable() {
-		used, _ := m.QuotaUsed()
-		parts = append(parts, m.ID, m.Quota, m.Status.RaftTerm, used < DisarmBelow)
+	for _, m := range o.ReachableMembers() {
+		used, _ := m.QuotaUsedRatio()
+		parts = append(parts, m.ID, m.Quota, m.Status.RaftTerm, used < DisarmThresholdRatio)
 	}
 	return fmt.Sprint(parts...)
 }
 
-// Live sends requests to a cluster. The caller chooses the endpoint. A request for a specific member
+// ClusterClient sends requests to a cluster. The caller chooses the endpoint. A request for a specific member
 // returns etcd.ErrOtherMember if a different member responds at url, as can happen behind a load balancer.
-type Live interface {
+type ClusterClient interface {
 	// Observe queries every endpoint without adding entries to the raft log.
 	Observe(ctx context.Context) *etcd.Observation
 	// Compacted returns the revision of the last compaction, or 0 if there was none.
@@ -133,10 +133,10 @@ type Live interface {
 
 // History gives access to this process's past observations of a cluster.
 type History interface {
-	// Stable returns the time since which the leader, term, members, and versions have been unchanged, along
+	// StableSince returns the time since which the leader, term, members, and versions have been unchanged, along
 	// with a description of the last change. since is zero if the cluster is currently unstable or has not
 	// been observed for 30 seconds.
-	Stable() (since time.Time, last string)
+	StableSince() (since time.Time, last string)
 	// Latest returns the newest periodic observation, or an empty one if there has been none.
 	Latest() *etcd.Observation
 	// LastWritable returns when the cluster was last observed without the NOSPACE alarm, or the zero time.
@@ -145,14 +145,14 @@ type History interface {
 	LastActivity() time.Time
 	// TermSince returns when the current raft term was first observed, or the zero time.
 	TermSince() time.Time
-	// Changed describes how o differs from the last observation, or returns "" if nothing has changed.
-	Changed(o *etcd.Observation) string
+	// DescribeChange describes how o differs from the last observation, or returns "" if nothing has changed.
+	DescribeChange(o *etcd.Observation) string
 	// ExpectLeader announces that this process is transferring leadership to a member so that the leader
 	// change does not count as instability.
 	ExpectLeader(member uint64)
-	// Maintain announces that this process is working on a member, for example defragmenting it. Until 30
+	// BeginMaintenance announces that this process is working on a member, for example defragmenting it. Until 30
 	// seconds after done is called, the cluster does not count as unstable if that member is unresponsive.
-	Maintain(member uint64) (done func())
+	BeginMaintenance(member uint64) (done func())
 	// RevisionAt returns the highest revision that is known to have existed at t. ok is false if there
 	// is no sample that old.
 	RevisionAt(t time.Time) (revision int64, ok bool)

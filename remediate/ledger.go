@@ -19,20 +19,20 @@ type Ledger struct {
 	Runs []*Run
 	// Since is when this replica began storing runs. Older runs and other replicas' runs are unknown.
 	Since time.Time
-	// Paused is when the remediator was paused, or zero if it is not paused.
-	Paused   time.Time
+	// PausedAt is when the remediator was paused, or zero if it is not paused.
+	PausedAt time.Time
 	PausedBy string
-	// Resumed is when the remediator was last resumed. Circuit breakers ignore runs that finished before then.
-	Resumed time.Time
-	// Fault is set if the state cannot be read or written, in which case only dry runs are allowed.
-	Fault error
+	// ResumedAt is when the remediator was last resumed. Circuit breakers ignore runs that finished before then.
+	ResumedAt time.Time
+	// StateErr is set if the state cannot be read or written, in which case only dry runs are allowed.
+	StateErr error
 }
 
 // applied returns the finished maintenance runs that changed the cluster, newest first.
 func (l Ledger) applied(cluster, account string) (runs []*Run) {
 	for _, r := range l.Runs {
-		sameAccount := r.Cluster == cluster && r.Account() == account
-		if sameAccount && r.Ended() && r.Applied() && !r.Outage() {
+		sameAccount := r.Cluster == cluster && r.BudgetKey() == account
+		if sameAccount && r.Ended() && r.HasStartedChanges() && !r.Outage() {
 			runs = append(runs, r)
 		}
 	}
@@ -52,17 +52,17 @@ func (l Ledger) RunTimes(cluster, account string, after time.Time) (times []time
 	return times
 }
 
-// Breaker returns why the circuit breaker is open, or an empty string if it is closed. The breaker opens
+// BreakerOpenReason returns why the circuit breaker is open, or an empty string if it is closed. The breaker opens
 // when the last two runs each reclaimed less than a tenth of their estimate.
-func (l Ledger) Breaker(cluster, account string) (reason string) {
+func (l Ledger) BreakerOpenReason(cluster, account string) (reason string) {
 	var ineffective []*Run
 	for _, r := range l.applied(cluster, account) {
-		if r.Estimated() <= 0 {
+		if r.EstimatedReclaimBytes() <= 0 {
 			continue // the run was not expected to reclaim anything
 		}
 
-		effective := r.Reclaimed() >= r.Estimated()/10
-		if effective || r.FinishedAt.Before(l.Resumed) {
+		effective := r.Reclaimed() >= r.EstimatedReclaimBytes()/10
+		if effective || r.FinishedAt.Before(l.ResumedAt) {
 			break
 		}
 
@@ -70,17 +70,17 @@ func (l Ledger) Breaker(cluster, account string) (reason string) {
 		if len(ineffective) == maxIneffectiveRuns {
 			last := ineffective[0]
 			return fmt.Sprintf("the last %d runs had almost no effect; run %s reclaimed %d of an estimated %d bytes: %s",
-				len(ineffective), last.ID, last.Reclaimed(), last.Estimated(), last.Reason)
+				len(ineffective), last.ID, last.Reclaimed(), last.EstimatedReclaimBytes(), last.Reason)
 		}
 	}
 	return ""
 }
 
-// Recoveries returns how many NOSPACE alarms a policy's runs have disarmed since the given time.
-func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) {
+// CountRecoveries returns how many NOSPACE alarms a policy's runs have disarmed since the given time.
+func (l Ledger) CountRecoveries(cluster, policy string, after time.Time) (count int) {
 	for _, r := range l.Runs {
 		samePolicy := r.Cluster == cluster && r.Policy == policy
-		disarmed := r.Last(StepDisarm) != nil
+		disarmed := r.LastSuccessfulStep(StepDisarm) != nil
 		if samePolicy && disarmed && r.FinishedAt.After(after) {
 			count++
 		}
@@ -95,7 +95,7 @@ func (l Ledger) Snapshots(cluster string) (snapshots []*Step) {
 	for s := range l.steps(cluster) {
 		removed = append(removed, s.Removed...)
 
-		wroteFile := s.Action == StepSnapshot && s.Done() && s.File != ""
+		wroteFile := s.Action == StepSnapshot && s.Succeeded() && s.File != ""
 		if wroteFile && !slices.Contains(removed, s.File) {
 			snapshots = append(snapshots, s)
 		}
@@ -109,7 +109,7 @@ func (l Ledger) Snapshots(cluster string) (snapshots []*Step) {
 func (l Ledger) steps(cluster string) iter.Seq[*Step] {
 	return func(yield func(*Step) bool) {
 		for _, r := range l.Runs {
-			if r.Cluster != cluster || r.Rescues() {
+			if r.Cluster != cluster || r.IsRescue() {
 				continue
 			}
 

@@ -31,7 +31,7 @@ func ledgerOf(runs ...Run) (l Ledger) {
 func runThatReclaimed(n int64) Run {
 	return Run{
 		Outcome: Succeeded,
-		Steps:   []*Step{{Action: StepDefrag, BeforeBytes: 100, AfterBytes: 100 - n, Estimate: 100}},
+		Steps:   []*Step{{Action: StepDefrag, BeforeBytes: 100, AfterBytes: 100 - n, EstimatedReclaimBytes: 100}},
 	}
 }
 
@@ -61,13 +61,13 @@ func TestBreaker(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			reason := test.ledger.Breaker("prod", "p")
+			reason := test.ledger.BreakerOpenReason("prod", "p")
 			if open := reason != ""; open != test.wantOpen {
 				t.Errorf("got open = %t (reason %q), want %t", open, reason, test.wantOpen)
 			}
 
-			test.ledger.Resumed = time.Now()
-			if reason := test.ledger.Breaker("prod", "p"); reason != "" {
+			test.ledger.ResumedAt = time.Now()
+			if reason := test.ledger.BreakerOpenReason("prod", "p"); reason != "" {
 				t.Errorf("the breaker is still open after resuming: %s", reason)
 			}
 		})

@@ -10,9 +10,9 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// DisarmBelow is the fraction of the lowest quota that the databases must be under before the NOSPACE alarm is
+// DisarmThresholdRatio is the fraction of the lowest quota that the databases must be under before the NOSPACE alarm is
 // disarmed. Without this margin, the next writes would raise the alarm again.
-const DisarmBelow = 0.9
+const DisarmThresholdRatio = 0.9
 
 // Plan describes everything that a run is allowed to do. The same value is printed, approved, and stored.
 type Plan struct {
@@ -24,8 +24,8 @@ type Plan struct {
 	Phases  []Phase `json:"phases"`
 	// Revision is the highest revision of any survivor when a rescue was planned.
 	Revision int64 `json:"revision,omitempty"`
-	// Basis identifies the cluster and the policy. An approval becomes invalid when either changes.
-	Basis string `json:"basis"`
+	// InputsHash identifies the cluster and the policy. An approval becomes invalid when either changes.
+	InputsHash string `json:"basis"`
 }
 
 // Condition determines when a phase is needed.
@@ -109,4 +109,4 @@ func (p Phase) tentativeSteps(o *etcd.Observation) []*Step {
 // IsFor reports whether the plan was made for the cluster's current endpoints. Comparing cluster IDs would not
 // be enough, because etcd derives the ID from the peer URLs and the cluster token, and different tenants often
 // use the same values for both.
-func (p *Plan) IsFor(c RunContext) bool { return strings.HasPrefix(p.Basis, c.Address+"-") }
+func (p *Plan) IsFor(c RunContext) bool { return strings.HasPrefix(p.InputsHash, c.EndpointsHash+"-") }

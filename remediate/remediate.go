@@ -56,9 +56,9 @@ func Warn(format string, args ...any) error { return Warning(fmt.Sprintf(format,
 type Blocked struct { //nolint:errname // it is a refusal rather than a failure
 	Guard  string // set by the runner if a Guard refuses
 	Reason string // what is wrong, where, and what to do
-	// After is the time until the refusal may clear on its own. It is 0 if that time is unknown or an operator
+	// RetryAfter is the time until the refusal may clear on its own. It is 0 if that time is unknown or an operator
 	// has to act. A manual run waits for the refusal to clear; an alert is retried after this delay.
-	After time.Duration
+	RetryAfter time.Duration
 }
 
 func (b *Blocked) Error() string {
@@ -73,10 +73,10 @@ func Refuse(format string, args ...any) error {
 	return &Blocked{Reason: fmt.Sprintf(format, args...)}
 }
 
-// RefuseFor returns a refusal that may clear after the given delay. The delay is raised to at least one
+// RefuseTemporarily returns a refusal that may clear after the given delay. The delay is raised to at least one
 // second.
-func RefuseFor(after time.Duration, format string, args ...any) error {
-	return &Blocked{Reason: fmt.Sprintf(format, args...), After: max(after, time.Second)}
+func RefuseTemporarily(after time.Duration, format string, args ...any) error {
+	return &Blocked{Reason: fmt.Sprintf(format, args...), RetryAfter: max(after, time.Second)}
 }
 
 // AsBlocked returns the refusal in err, if there is one.
@@ -120,10 +120,10 @@ type Step struct {
 	// Tentative marks a planned step that depends on the result of earlier steps. It has no sizes.
 	Tentative bool `json:"tentative,omitempty"`
 
-	Estimate int64    `json:"estimate_bytes,omitempty"` // bytes that the step is expected to reclaim
-	File     string   `json:"file,omitempty"`           // path of the snapshot
-	Removed  []string `json:"removed,omitempty"`        // older snapshots that retention deleted
-	Warning  string   `json:"warning,omitempty"`        // a problem that needs attention even though the step succeeded
+	EstimatedReclaimBytes int64    `json:"estimate_bytes,omitempty"` // bytes that the step is expected to reclaim
+	File                  string   `json:"file,omitempty"`           // path of the snapshot
+	Removed               []string `json:"removed,omitempty"`        // older snapshots that retention deleted
+	Warning               string   `json:"warning,omitempty"`        // a problem that needs attention even though the step succeeded
 
 	// These fields identify the cluster and the state of its raft log when a snapshot was taken. The raft
 	// state reveals a restore: a restored cluster may keep its ID and even have a higher revision (etcdutl
@@ -147,11 +147,11 @@ func MemberStep(kind string, m etcd.MemberState, format string, args ...any) *St
 	}
 }
 
-// Done reports whether the step has succeeded.
-func (s *Step) Done() bool { return !s.FinishedAt.IsZero() && s.Error == "" }
+// Succeeded reports whether the step has succeeded.
+func (s *Step) Succeeded() bool { return !s.FinishedAt.IsZero() && s.Error == "" }
 
-// Interrupts reports whether the step takes a member out of service or changes the leader.
-func (s *Step) Interrupts() bool { return s.Action == StepDefrag || s.Action == StepMoveLeader }
+// IsDisruptive reports whether the step takes a member out of service or changes the leader.
+func (s *Step) IsDisruptive() bool { return s.Action == StepDefrag || s.Action == StepMoveLeader }
 
 // Target returns the member that a step applies to and reports whether it was found. It matches by ID because
 // several members may share a URL and a member's endpoint may have changed.

@@ -19,14 +19,14 @@ import (
 const LoginNeedsQuorum = "a login with a password needs a quorum; " +
 	"use a client certificate whose common name is a user with the root role, or copy the member's data directory"
 
-// Rescues reports whether the run takes a snapshot because the cluster has lost quorum.
-func (c *RunContext) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
+// IsRescue reports whether the run takes a snapshot because the cluster has lost quorum.
+func (c *RunContext) IsRescue() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
 
-// OnlyRescues reports whether the run is limited to taking a rescue snapshot and therefore has nothing to do
+// IsRescueOnly reports whether the run is limited to taking a rescue snapshot and therefore has nothing to do
 // while the cluster has quorum.
-func (c *RunContext) OnlyRescues() bool {
+func (c *RunContext) IsRescueOnly() bool {
 	forQuorumLoss := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
-	return forQuorumLoss || c.Policy.OnlyRescues()
+	return forQuorumLoss || c.Policy.IsRescueOnly()
 }
 
 // NeedsRescue reports whether the policy takes snapshots and a member is responding but has lost quorum.
@@ -58,8 +58,8 @@ func ExistingAncestor(dir string) string {
 	return dir
 }
 
-// noSnapshotSource explains why no member can provide a snapshot.
-func noSnapshotSource(o *etcd.Observation) error {
+// noSnapshotSourceError explains why no member can provide a snapshot.
+func noSnapshotSourceError(o *etcd.Observation) error {
 	for _, e := range o.Endpoints {
 		if etcd.IsLoginTimeout(e.StatusErr) {
 			return refusePlan("cannot log in at %s: %s", e.URL, LoginNeedsQuorum)

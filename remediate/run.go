@@ -53,10 +53,10 @@ const (
 
 // Verdict is the result of one guard.
 type Verdict struct {
-	Guard   string        `json:"guard"`
-	Verdict string        `json:"verdict"`
-	Reason  string        `json:"reason"`            // for VerdictAllow, an optional warning
-	Ends    time.Duration `json:"ends_ns,omitempty"` // time until the refusal may clear; 0 if unknown
+	Guard      string        `json:"guard"`
+	Verdict    string        `json:"verdict"`
+	Reason     string        `json:"reason"`            // for VerdictAllow, an optional warning
+	RetryAfter time.Duration `json:"ends_ns,omitempty"` // time until the refusal may clear; 0 if unknown
 }
 
 // Run is one execution of an action on one cluster. Runs are stored and shown by the API.
@@ -75,7 +75,7 @@ type Run struct {
 	Reason      string    `json:"reason"`
 	Plan        *Plan     `json:"plan,omitempty"`
 	Warnings    []string  `json:"warnings,omitempty"`
-	Guards      []Verdict `json:"guards"`
+	Verdicts    []Verdict `json:"guards"`
 	Steps       []*Step   `json:"steps"`
 
 	// Progress describes the current step. It is set only in API responses.
@@ -87,24 +87,24 @@ type Run struct {
 	RetryAfter time.Duration `json:"-"`
 	// StepRejected is set if a defragmentation failed with an error that is not transient.
 	StepRejected bool `json:"-"`
-	// StalledAt is the cluster's Fingerprint after a recovery failed to free enough space. The recovery is not
+	// StalledFingerprint is the cluster's Fingerprint after a recovery failed to free enough space. The recovery is not
 	// worth retrying until the fingerprint changes.
-	StalledAt string `json:"-"`
+	StalledFingerprint string `json:"-"`
 
 	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
 	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // approval deadline
 	Waited         time.Duration `json:"waited_ns,omitempty"` // time that does not count toward max_duration
 }
 
-// Account identifies the cooldown and the budget that the run counts toward; see config.Policy.Account.
-func (r *Run) Account() string { return config.Policy{Name: r.Policy, Action: r.Action}.Account() }
+// BudgetKey identifies the cooldown and the budget that the run counts toward; see config.Policy.Account.
+func (r *Run) BudgetKey() string { return config.Policy{Name: r.Policy, Action: r.Action}.BudgetKey() }
 
 // Ended reports whether the run has a final outcome.
 func (r *Run) Ended() bool { return r.Outcome != "" && r.Outcome != AwaitingApproval }
 
-// Applied reports whether the run has started to change the cluster. Such runs count toward the
+// HasStartedChanges reports whether the run has started to change the cluster. Such runs count toward the
 // cooldown and the budget.
-func (r *Run) Applied() bool {
+func (r *Run) HasStartedChanges() bool {
 	for _, s := range r.Steps {
 		if !s.StartedAt.IsZero() && s.Action != StepWait {
 			return true
@@ -117,19 +117,19 @@ func (r *Run) Applied() bool {
 func (r *Run) Reclaimed() int64 {
 	var sum int64
 	for _, s := range r.Steps {
-		if s.Action == StepDefrag && s.Done() {
+		if s.Action == StepDefrag && s.Succeeded() {
 			sum += max(s.BeforeBytes-s.AfterBytes, 0)
 		}
 	}
 	return sum
 }
 
-// Estimated returns the number of bytes that the started steps were expected to reclaim.
-func (r *Run) Estimated() int64 {
+// EstimatedReclaimBytes returns the number of bytes that the started steps were expected to reclaim.
+func (r *Run) EstimatedReclaimBytes() int64 {
 	var sum int64
 	for _, s := range r.Steps {
 		if !s.StartedAt.IsZero() {
-			sum += s.Estimate
+			sum += s.EstimatedReclaimBytes
 		}
 	}
 	return sum
@@ -150,27 +150,27 @@ func (r *Run) Pruned() int64 {
 // Outage reports whether the run is a recovery from NOSPACE or a rescue, rather than maintenance.
 func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
 
-// Rescues reports whether the run takes a snapshot because the cluster has lost quorum.
-func (r *Run) Rescues() bool { return r.Outage() && r.Action == config.ActionSnapshot }
+// IsRescue reports whether the run takes a snapshot because the cluster has lost quorum.
+func (r *Run) IsRescue() bool { return r.Outage() && r.Action == config.ActionSnapshot }
 
 // Manual reports whether an operator started the run.
 func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerManual }
 
-// Last returns the last successful step of the given kind, or nil if there is none.
-func (r *Run) Last(kind string) *Step {
+// LastSuccessfulStep returns the last successful step of the given kind, or nil if there is none.
+func (r *Run) LastSuccessfulStep(kind string) *Step {
 	for _, s := range slices.Backward(r.Steps) {
-		if s.Action == kind && s.Done() {
+		if s.Action == kind && s.Succeeded() {
 			return s
 		}
 	}
 	return nil
 }
 
-// Did reports whether the run has completed a step of the given kind for the given member in the given phase.
+// HasCompletedStep reports whether the run has completed a step of the given kind for the given member in the given phase.
 // A member ID of 0 matches any member.
-func (r *Run) Did(phase Phase, kind string, member uint64) bool {
+func (r *Run) HasCompletedStep(phase Phase, kind string, member uint64) bool {
 	return slices.ContainsFunc(r.Steps, func(s *Step) bool {
 		sameMember := member == 0 || s.MemberID == etcd.FormatID(member)
-		return s.Phase == phase.Index && s.Action == kind && sameMember && s.Done()
+		return s.Phase == phase.Index && s.Action == kind && sameMember && s.Succeeded()
 	})
 }

@@ -39,9 +39,9 @@ const (
 	maxRetries = 3
 )
 
-// RefusedPlan is the guard name recorded when a run is refused because its plan no longer fits the cluster or
+// PlanGuardName is the guard name recorded when a run is refused because its plan no longer fits the cluster or
 // the policy.
-const RefusedPlan = "plan"
+const PlanGuardName = "plan"
 
 var (
 	// ErrQueued is returned by Reservation.Acquire while another run in this process has reserved the cluster.
@@ -50,9 +50,9 @@ var (
 	errAlarmChanged = errors.New("the NOSPACE alarm was raised or disarmed")
 )
 
-// refusePlan returns a persistent refusal with the guard name RefusedPlan.
+// refusePlan returns a persistent refusal with the guard name PlanGuardName.
 func refusePlan(format string, args ...any) error {
-	return &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf(format, args...)}
+	return &Blocked{Guard: PlanGuardName, Reason: fmt.Sprintf(format, args...)}
 }
 
 // State stores runs and their steps. A step is applied only after it has been stored.
@@ -86,9 +86,9 @@ type Runner struct {
 	// MaxWait is the total time that the run may spend waiting for temporary refusals to clear.
 	MaxWait time.Duration
 
-	began      time.Time     // when planning began
-	observed   time.Time     // when the runner last observed the cluster
-	guardWaits time.Duration // total time spent waiting for guards
+	began         time.Time     // when planning began
+	observed      time.Time     // when the runner last observed the cluster
+	guardWaitTime time.Duration // total time spent waiting for guards
 }
 
 // DryRun plans the run and evaluates the guards for all of its steps. It returns an error only if the run
@@ -113,7 +113,7 @@ func (r *Runner) DryRun(ctx context.Context) error {
 // only if the run cannot be stored, in which case it makes no further changes.
 func (r *Runner) Execute(ctx context.Context) error {
 	defer r.Reservation.Release()
-	r.Context.StillAllowed = r.stillAllowed
+	r.Context.CheckStillAllowed = r.stillAllowed
 
 	if _, err := r.prepare(ctx); err != nil {
 		return r.finish(ctx, Failed, err)
@@ -123,7 +123,7 @@ func (r *Runner) Execute(ctx context.Context) error {
 	// nothing to do. Snapshots are exempt because they are allowed regardless of the cluster's health.
 	phases := r.Context.Run.Plan.Phases
 	if len(phases) == 0 && r.Context.Policy.Action != config.ActionSnapshot {
-		if refusal := r.checkGeneralGuards(ctx); isLasting(refusal) {
+		if refusal := r.checkGeneralGuards(ctx); isPersistentError(refusal) {
 			return r.finish(ctx, Refused, refusal)
 		}
 	}
@@ -140,7 +140,7 @@ func (r *Runner) Execute(ctx context.Context) error {
 // It selects them by checking a wait step, to which no other guards apply.
 func (r *Runner) checkGeneralGuards(ctx context.Context) error {
 	c := r.Context
-	c.Outage = c.Policy.EndsOutage()
+	c.Outage = c.Policy.CanClearNoSpace()
 	return worstRefusal(Check(ctx, c, r.Guards, &Step{Action: StepWait}))
 }
 
@@ -169,13 +169,13 @@ func (r *Runner) plan(ctx context.Context) error {
 		return err
 	}
 
-	basis, err := planBasis(c)
+	basis, err := hashPlanInputs(c)
 	if err != nil {
 		return err
 	}
 
 	if c.Run.Plan == nil {
-		needsRecovery := c.Policy.EndsOutage() && c.Observation.NoSpace()
+		needsRecovery := c.Policy.CanClearNoSpace() && c.Observation.NoSpace()
 		c.Outage = needsRecovery || c.NeedsRescue()
 
 		plan, err := r.Action.Plan(ctx, c)
@@ -184,12 +184,12 @@ func (r *Runner) plan(ctx context.Context) error {
 		}
 
 		plan.Outage = c.Outage
-		plan.Basis = basis
+		plan.InputsHash = basis
 		c.Run.Plan = plan
 	}
 	c.Outage = c.Run.Plan.Outage
 
-	if c.Run.Plan.Basis != basis {
+	if c.Run.Plan.InputsHash != basis {
 		return refusePlan("the policy, an endpoint or the cluster ID has changed since the plan was made; plan again")
 	}
 	if c.AlarmChanged() {
@@ -203,25 +203,25 @@ func (r *Runner) plan(ctx context.Context) error {
 func (r *Runner) checkReachable(ctx context.Context) error {
 	c := r.Context
 	if c.Policy.Action == config.ActionSnapshot && !c.Observation.AnyUp() {
-		return noSnapshotSource(c.Observation)
+		return noSnapshotSourceError(c.Observation)
 	}
 
-	membersUnknown := !c.Observation.AnyUp() || c.Observation.ListErr != nil
+	membersUnknown := !c.Observation.AnyUp() || c.Observation.MemberListErr != nil
 	if membersUnknown && !c.NeedsRescue() {
 		return r.refusalOr(ctx, refusePlan("no member is responding with a member list"))
 	}
 	return nil
 }
 
-// planBasis returns the value of Plan.Basis for the current endpoints, cluster ID, and policy.
-func planBasis(c *RunContext) (string, error) {
+// hashPlanInputs returns the value of Plan.InputsHash for the current endpoints, cluster ID, and policy.
+func hashPlanInputs(c *RunContext) (string, error) {
 	policy, err := json.Marshal(c.Policy)
 	if err != nil {
 		return "", err
 	}
 
 	policyHash := sha256.Sum256(policy)
-	return fmt.Sprintf("%s-%x-%.8x", c.Address, c.Observation.ClusterID, policyHash), nil
+	return fmt.Sprintf("%s-%x-%.8x", c.EndpointsHash, c.Observation.ClusterID, policyHash), nil
 }
 
 // checkPlan evaluates the guards for the steps of all phases so that a run does not start or wait only to be
@@ -252,7 +252,7 @@ func (r *Runner) checkPlan(ctx context.Context) ([]*Step, error) {
 	// Compaction and defragmentation may free enough space, so a guard that forbids only deletes produces a
 	// warning instead of stopping the recovery.
 	for i, v := range Check(ctx, c, r.Guards, lastResort...) {
-		if v.worseThan(c.Run.Guards[i]) {
+		if v.worseThan(c.Run.Verdicts[i]) {
 			r.warn("if events have to be deleted: " + v.Reason)
 		}
 	}
@@ -263,9 +263,9 @@ func (r *Runner) checkPlan(ctx context.Context) ([]*Step, error) {
 func (r *Runner) explainEmptyPlan(ctx context.Context) {
 	run := r.Context.Run
 
-	run.Guards = Preflight(ctx, *r.Context, r.Guards)
+	run.Verdicts = Preflight(ctx, *r.Context, r.Guards)
 	run.Reason = run.Plan.Summary
-	if refusal := worstRefusal(run.Guards); isLasting(refusal) {
+	if refusal := worstRefusal(run.Verdicts); isPersistentError(refusal) {
 		run.Reason += "; if the action were needed, it would be refused: " + refusal.Error()
 	}
 }
@@ -293,8 +293,8 @@ func (r *Runner) plannedSteps(ctx context.Context, phase Phase) (steps []*Step, 
 func (r *Runner) refusalOr(ctx context.Context, err error) error {
 	c := r.Context
 
-	c.Run.Guards = Preflight(ctx, *c, r.Guards)
-	if refusal := worstRefusal(c.Run.Guards); isLasting(refusal) {
+	c.Run.Verdicts = Preflight(ctx, *c, r.Guards)
+	if refusal := worstRefusal(c.Run.Verdicts); isPersistentError(refusal) {
 		return refusal
 	}
 	return err
@@ -321,7 +321,7 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 			}
 		case step.Action == StepDisarm:
 			return nil // this run has cleared the alarm
-		case r.Context.Rescues():
+		case r.Context.IsRescue():
 			return nil // skip the next observation, which takes seconds without quorum
 		}
 
@@ -337,7 +337,7 @@ func mayContinue(c *RunContext, s *Step, err error) bool {
 		return false
 	case s.Action == StepMoveLeader: // the leader can also be defragmented without a transfer
 		return true
-	case c.Rescues(): // the next survivor may succeed
+	case c.IsRescue(): // the next survivor may succeed
 		return true
 	default:
 		return etcd.IsTransient(err)
@@ -383,14 +383,14 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	c := r.Context
 	switch {
 	case !c.Observation.AnyUp():
-		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member is responding", After: time.Second}
+		return nil, &Blocked{Guard: PlanGuardName, Reason: "no member is responding", RetryAfter: time.Second}
 	case c.AlarmChanged():
 		return nil, errAlarmChanged
 	}
 
 	steps, err := r.Action.Steps(ctx, c, phase)
 	if c.Outage && etcd.IsTransient(err) {
-		return nil, &Blocked{Guard: RefusedPlan, Reason: err.Error(), After: time.Second}
+		return nil, &Blocked{Guard: PlanGuardName, Reason: err.Error(), RetryAfter: time.Second}
 	}
 	if err != nil || len(steps) == 0 {
 		return nil, err
@@ -411,11 +411,11 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 // defragmentation. It does not wait during an outage.
 func (r *Runner) waitToSettle(ctx context.Context, next *Step) error {
 	c := r.Context
-	if c.Outage || !next.Interrupts() {
+	if c.Outage || !next.IsDisruptive() {
 		return nil
 	}
 
-	previous := c.Run.Last(StepDefrag)
+	previous := c.Run.LastSuccessfulStep(StepDefrag)
 	if previous == nil {
 		return nil
 	}
@@ -429,12 +429,12 @@ func (r *Runner) waitToSettle(ctx context.Context, next *Step) error {
 			return nil
 		}
 
-		c.Progress("waiting %s for the cluster to settle", display.Duration(remaining))
+		c.ReportProgress("waiting %s for the cluster to settle", display.Duration(remaining))
 		if err := r.sleep(ctx, min(remaining, time.Second)); err != nil {
 			return err
 		}
 
-		needsRecovery := c.Policy.EndsOutage() && c.History.Latest().NoSpace()
+		needsRecovery := c.Policy.CanClearNoSpace() && c.History.Latest().NoSpace()
 		if needsRecovery {
 			return errAlarmChanged
 		}
@@ -456,7 +456,7 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	}
 
 	log.Info("step started", "reason", s.Reason)
-	c.Progress("")
+	c.ReportProgress("")
 	err := r.Action.Apply(ctx, c, phase, s)
 	s.FinishedAt = c.Now()
 
@@ -499,9 +499,9 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 		}
 
 		refusal, refused := AsBlocked(err)
-		temporary := refused && refusal.After != 0
-		waitLeft := r.waitLimit() - r.guardWaits
-		if !temporary || refusal.After > waitLeft {
+		temporary := refused && refusal.RetryAfter != 0
+		waitLeft := r.waitLimit() - r.guardWaitTime
+		if !temporary || refusal.RetryAfter > waitLeft {
 			return err
 		}
 
@@ -509,13 +509,13 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 			r.Log.Info("waiting for a guard", "guard", refusal.Guard, "reason", refusal.Reason)
 			lastLoggedGuard = refusal.Guard
 		}
-		r.Context.Progress("waiting: %s", refusal)
+		r.Context.ReportProgress("waiting: %s", refusal)
 		r.Reservation.Release()
 
 		// The refusal may clear early, so check again after a tenth of its expected duration, clamped to
 		// between 1 and 10 seconds.
-		pause := min(max(refusal.After/10, time.Second), 10*time.Second)
-		r.guardWaits += pause + r.Context.Observation.Took
+		pause := min(max(refusal.RetryAfter/10, time.Second), 10*time.Second)
+		r.guardWaitTime += pause + r.Context.Observation.Took
 		if err := r.sleep(ctx, pause); err != nil {
 			return err
 		}
@@ -553,13 +553,13 @@ func (r *Runner) sleep(ctx context.Context, d time.Duration) error {
 func (r *Runner) check(ctx context.Context, steps ...*Step) error {
 	run := r.Context.Run
 
-	run.Guards = Check(ctx, r.Context, r.Guards, steps...)
-	for _, v := range run.Guards {
+	run.Verdicts = Check(ctx, r.Context, r.Guards, steps...)
+	for _, v := range run.Verdicts {
 		if v.Verdict == VerdictAllow && v.Reason != "" {
 			r.warn(v.Reason)
 		}
 	}
-	return worstRefusal(run.Guards)
+	return worstRefusal(run.Verdicts)
 }
 
 // warn records a warning unless the run already has it.
@@ -606,14 +606,14 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 		run.Reason = "the NOSPACE alarm is no longer active"
 	case alarmChanged: // the alarm was raised during maintenance
 		err = &Blocked{
-			Guard:  RefusedPlan,
-			Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan",
-			After:  time.Second,
+			Guard:      PlanGuardName,
+			Reason:     "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan",
+			RetryAfter: time.Second,
 		}
 	}
 
 	refusal, refused := AsBlocked(err)
-	changedNothing := outcome == Succeeded && !run.Applied()
+	changedNothing := outcome == Succeeded && !run.HasStartedChanges()
 	switch {
 	case isCancellation(ctx, err):
 		outcome = Interrupted
@@ -666,7 +666,7 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 		}
 
 		r.Log.Error("cannot store the outcome of the run, retrying", "err", err)
-		c.Progress("the run has finished, but its outcome cannot be stored: %v", err)
+		c.ReportProgress("the run has finished, but its outcome cannot be stored: %v", err)
 		_ = timeutil.Sleep(ctx, storeRetryDelay) // if ctx is canceled, the loop tries one last time
 	}
 }
@@ -675,14 +675,14 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 // the same name is already there, so that refusals by actions and by guards are listed together.
 func (r *Run) recordRefusal(b *Blocked) {
 	r.RefusedBy = b.Guard
-	r.RetryAfter = b.After
+	r.RetryAfter = b.RetryAfter
 
-	verdict := Verdict{Guard: b.Guard, Verdict: VerdictRefuse, Reason: display.Printable(b.Reason), Ends: b.After}
-	i := slices.IndexFunc(r.Guards, func(v Verdict) bool { return v.Guard == b.Guard })
+	verdict := Verdict{Guard: b.Guard, Verdict: VerdictRefuse, Reason: display.Printable(b.Reason), RetryAfter: b.RetryAfter}
+	i := slices.IndexFunc(r.Verdicts, func(v Verdict) bool { return v.Guard == b.Guard })
 	if i < 0 {
-		r.Guards = append(r.Guards, verdict)
-	} else if r.Guards[i].Verdict == VerdictAllow {
-		r.Guards[i] = verdict
+		r.Verdicts = append(r.Verdicts, verdict)
+	} else if r.Verdicts[i].Verdict == VerdictAllow {
+		r.Verdicts[i] = verdict
 	}
 }
 
@@ -715,7 +715,7 @@ func describeFailure(run *Run, err error) string {
 // describeSuccess returns a summary of a successful run, followed by the run's warnings.
 func describeSuccess(run *Run) string {
 	summary := english.Plural(countDone(run.Steps), "step", "") + " done"
-	if run.Last(StepDisarm) != nil {
+	if run.LastSuccessfulStep(StepDisarm) != nil {
 		summary += ", and etcd accepts writes again"
 	}
 
@@ -731,7 +731,7 @@ func describeSuccess(run *Run) string {
 // countDone returns the number of steps that have succeeded.
 func countDone(steps []*Step) (count int) {
 	for _, s := range steps {
-		if s.Done() {
+		if s.Succeeded() {
 			count++
 		}
 	}
@@ -753,7 +753,7 @@ func describeSnapshotFile(run *Run) string {
 	if run.Action != config.ActionSnapshot || run.Outcome == NothingToDo {
 		return ""
 	}
-	if step := run.Last(StepSnapshot); step != nil {
+	if step := run.LastSuccessfulStep(StepSnapshot); step != nil {
 		return "the verified snapshot is " + display.Printable(step.File)
 	}
 
@@ -761,7 +761,7 @@ func describeSnapshotFile(run *Run) string {
 	switch {
 	case hasFile: // the snapshot was written, but deleting old snapshots failed
 		return ""
-	case run.Rescues() && run.Outcome == Planned:
+	case run.IsRescue() && run.Outcome == Planned:
 		return "no file was written because this is a dry run. " +
 			"To take the rescue snapshot now, run `etcd_remediator run snapshot`"
 	default:

@@ -20,7 +20,7 @@ import (
 
 // fixture fakes the action, state, reservation, and cluster for one run. It records the runner's calls.
 type fixture struct {
-	Live
+	ClusterClient
 	calls          []string
 	phase          Phase   // the plan's only phase
 	steps          []*Step // the steps that the action returns
@@ -85,7 +85,7 @@ func (f *fixture) Observe(context.Context) *etcd.Observation {
 	f.call("observe")
 
 	o := etcdtest.Cluster(3)
-	o.Join(nil, nil)
+	o.DeriveMembers(nil, nil)
 	return o
 }
 
@@ -106,12 +106,12 @@ func newFixture(members ...string) *fixture {
 	}
 
 	f.runContext = &RunContext{
-		Name:     "prod",
-		Live:     f,
-		Now:      time.Now,
-		Progress: func(string, ...any) {},
-		Policy:   config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
-		Run:      &Run{ID: "r", Mode: config.ModeEnforce},
+		ClusterName:    "prod",
+		Client:         f,
+		Now:            time.Now,
+		ReportProgress: func(string, ...any) {},
+		Policy:         config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
+		Run:            &Run{ID: "r", Mode: config.ModeEnforce},
 	}
 	f.runner = &Runner{
 		Context:     f.runContext,
@@ -166,11 +166,11 @@ func TestPlan(t *testing.T) {
 	f.refuse("2", Refuse("not the second"))
 
 	run := f.run(t)
-	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(f.calls, "apply 1") {
+	if run.Outcome != Refused || len(run.Steps) != 3 || run.HasStartedChanges() || slices.Contains(f.calls, "apply 1") {
 		t.Errorf("got %s with %d steps and calls %q, want a refusal with 3 steps, none applied",
 			run.Outcome, len(run.Steps), f.calls)
 	}
-	if v := run.Guards[0]; v.Verdict != VerdictRefuse || v.Reason != "not the second" {
+	if v := run.Verdicts[0]; v.Verdict != VerdictRefuse || v.Reason != "not the second" {
 		t.Errorf("the verdict does not report the refusal: %+v", v)
 	}
 
@@ -227,7 +227,7 @@ func TestOutcomes(t *testing.T) {
 			applied: true,
 		},
 		"temporary refusal never clears": {
-			setup:   func(f *fixture) { f.apply = func() { f.refuse("2", RefuseFor(time.Second, "busy")) } },
+			setup:   func(f *fixture) { f.apply = func() { f.refuse("2", RefuseTemporarily(time.Second, "busy")) } },
 			outcome: Refused,
 			reason:  "stopped after 1 step: health: busy",
 			applied: true,
@@ -275,7 +275,7 @@ func TestOutcomes(t *testing.T) {
 			setup: func(f *fixture) {
 				f.apply = func() {
 					f.refuse("1", Refuse("paused"))
-					f.applyErr = f.runContext.StillAllowed(context.Background(), f.steps[0])
+					f.applyErr = f.runContext.CheckStillAllowed(context.Background(), f.steps[0])
 				}
 			},
 			outcome: Refused,
@@ -302,8 +302,8 @@ func TestOutcomes(t *testing.T) {
 			if run.Outcome != test.outcome || !strings.HasPrefix(run.Reason, test.reason) {
 				t.Errorf("got %s: %q, want %s: %q", run.Outcome, run.Reason, test.outcome, test.reason)
 			}
-			if run.Applied() != test.applied {
-				t.Errorf("Applied() = %t, want %t", run.Applied(), test.applied)
+			if run.HasStartedChanges() != test.applied {
+				t.Errorf("Applied() = %t, want %t", run.HasStartedChanges(), test.applied)
 			}
 			if test.outcome == Refused && run.RefusedBy == "" {
 				t.Error("RefusedBy is empty")
@@ -327,12 +327,12 @@ func TestMaxWait(t *testing.T) {
 		"refusal clears in time": {maxWait: time.Minute, outcome: Succeeded},
 		"both refusals clear in time": {
 			maxWait:       time.Minute,
-			secondRefusal: RefuseFor(50*time.Second, "cooldown"),
+			secondRefusal: RefuseTemporarily(50*time.Second, "cooldown"),
 			outcome:       Succeeded,
 		},
 		"second refusal lasts too long": {
 			maxWait:       time.Minute,
-			secondRefusal: RefuseFor(time.Hour, "cooldown"),
+			secondRefusal: RefuseTemporarily(time.Hour, "cooldown"),
 			outcome:       Refused,
 			retry:         time.Hour,
 		},
@@ -342,7 +342,7 @@ func TestMaxWait(t *testing.T) {
 	} {
 		f := newFixture("1")
 		f.runner.MaxWait = test.maxWait
-		for _, refusal := range []error{RefuseFor(30*time.Second, "not stable"), test.secondRefusal} {
+		for _, refusal := range []error{RefuseTemporarily(30*time.Second, "not stable"), test.secondRefusal} {
 			refuseUntilWaited := func(_ context.Context, c *RunContext, _ *Step) error {
 				if c.Run.Waited == 0 {
 					return refusal
@@ -372,7 +372,7 @@ func TestStop(t *testing.T) {
 	})
 
 	run := f.runContext.Run
-	if run.Outcome != Interrupted || !run.Interrupted || len(run.Steps) != 1 || !run.Steps[0].Done() {
+	if run.Outcome != Interrupted || !run.Interrupted || len(run.Steps) != 1 || !run.Steps[0].Succeeded() {
 		t.Errorf("got %s with %d steps (%s), want an interruption after one completed step",
 			run.Outcome, len(run.Steps), run.Reason)
 	}

@@ -25,7 +25,7 @@ const SnapshotTimeLayout = "20060102T150405Z"
 
 // SnapshotStore returns the directory store that the policy writes snapshots to, or nil if there is none.
 func (c *RunContext) SnapshotStore() *backup.Store {
-	if c.Policy.OnlyRescues() {
+	if c.Policy.IsRescueOnly() {
 		return nil
 	}
 
@@ -40,7 +40,7 @@ func (c *RunContext) SnapshotStore() *backup.Store {
 
 // SnapshotName returns the file name for a snapshot taken now.
 func (c *RunContext) SnapshotName() string {
-	return c.Name + "-" + c.Now().UTC().Format(SnapshotTimeLayout) + ".db"
+	return c.ClusterName + "-" + c.Now().UTC().Format(SnapshotTimeLayout) + ".db"
 }
 
 // WhyNoSnapshot explains why there is no verified snapshot from the last Policy.RequireSnapshot. It
@@ -53,7 +53,7 @@ func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	for _, store := range c.Backups {
 		store.Observe(c.Observation)
 		cached := store.Status()
-		isFresh := c.Now().Sub(cached.Checked) < maxListingAge
+		isFresh := c.Now().Sub(cached.ListedAt) < maxListingAge
 		if isFresh && c.whyUnusable(cached) == "" {
 			return ""
 		}
@@ -83,13 +83,13 @@ func (c *RunContext) whyUnusable(status backup.StoreStatus) string {
 	switch {
 	case status.Err != nil:
 		return status.Err.Error()
-	case status.Valid == nil && len(status.Problems) > 0:
+	case status.NewestValid == nil && len(status.Problems) > 0:
 		return "no file is a verified snapshot: " + status.Problems[0].Error()
-	case status.Valid == nil:
+	case status.NewestValid == nil:
 		return "no file is a verified snapshot"
 	}
 
-	snapshot := status.Valid
+	snapshot := status.NewestValid
 	if snapshot.Time.After(now.Add(maxClockSkew)) {
 		return fmt.Sprintf("the timestamp of %s is in the future", snapshot.Name)
 	}

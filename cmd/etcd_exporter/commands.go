@@ -71,7 +71,7 @@ func (f *flags) addCommands() {
 		"Show which keys are written most often, by resource, namespace, key, and event."+clusterLookupHelp)
 	top.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
 	top.Flag("for", "How long to watch. The watch stops early after receiving 1 GiB.").
-		Default("30s").SetValue(cli.Duration("--for", &f.top.For))
+		Default("30s").SetValue(cli.Duration("--for", &f.top.Duration))
 	top.Flag("prefix", "Only watch keys with this prefix.").PlaceHolder("PREFIX").StringVar(&f.top.Prefix)
 	top.Flag("rows", "Number of rows per table.").Default("10").IntVar(&f.top.Rows)
 	addOutputFlag(top, &f.top.Output)
@@ -153,7 +153,7 @@ func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) i
 }
 
 func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
-	if f.top.For <= 0 || f.top.Rows < 1 {
+	if f.top.Duration <= 0 || f.top.Rows < 1 {
 		fmt.Fprintln(stderr, "etcd_exporter: --for and --rows must be positive")
 		return 1
 	}

@@ -133,11 +133,11 @@ func (f *flags) addExporterFlags() {
 func (f *flags) addCollectorFlags() {
 	for _, c := range collector.All() {
 		state := "off"
-		if c.Default {
+		if c.EnabledByDefault {
 			state = "on; disable with --no-collector." + c.Name
 		}
 		f.collectors[c.Name] = f.flag("collector."+c.Name, c.Help+" (default: "+state+")").
-			Default(strconv.FormatBool(c.Default)).Bool()
+			Default(strconv.FormatBool(c.EnabledByDefault)).Bool()
 	}
 
 	f.flag("collector.disable-defaults", "Run only the collectors that are explicitly enabled. "+

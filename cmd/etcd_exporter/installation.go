@@ -35,9 +35,9 @@ func (f *flags) addInstallationCommand() {
 		PlaceHolder("URL").SetValue(repeatable{httpURL("--exporter", addExporter)})
 	c.Flag("exporter.credentials", "Directory containing the files ca.crt, username, and password "+
 		"for connecting to the exporters. Each file is optional. (default: none)").
-		PlaceHolder("DIR").StringVar(&o.Credentials)
+		PlaceHolder("DIR").StringVar(&o.CredentialsDir)
 	c.Flag("metrics-only", "Expect the cluster's exporters to forward etcd's own metrics without running any collectors. "+
-		"(default: off)").BoolVar(&o.MetricsOnly)
+		"(default: off)").BoolVar(&o.NativeMetricsOnly)
 
 	c.Flag("remediator", "URL of the Service for the remediators. "+
 		"Every address that the host name resolves to is checked. (default: none)").

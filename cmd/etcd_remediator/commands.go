@@ -87,7 +87,7 @@ func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
 func (f *flags) runManual(ctx context.Context, stdin *os.File, stdout, stderr io.Writer) int {
 	c := f.request
 	c.ConfigFile = f.options.ConfigFile
-	c.Plan = f.command == planCommand
+	c.DryRun = f.command == planCommand
 	c.JSON = f.output == "json"
 	c.WaitSeconds = int(math.Ceil(f.wait.Seconds()))
 	c.Stdout = stdout

@@ -93,7 +93,7 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	approve := f.app.Command(approveCommand,
 		"Approve a run that is awaiting approval. The run never does more than its plan.")
 	approve.Arg("RUN_ID", "ID of the run, as shown on the status page and by /api/v1/runs.").
-		Required().StringVar(&f.request.Approve)
+		Required().StringVar(&f.request.ApproveRunID)
 
 	f.app.Command(pauseCommand,
 		"Pause the serve process on this host. Runs stop after their current step, "+

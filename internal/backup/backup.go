@@ -35,7 +35,7 @@ type Store struct {
 	AssumeComplete bool
 	// Limit restricts how many files Verify reads concurrently. Stores can share one limit. Nil
 	// means unlimited.
-	Limit *limit.Limit
+	Limit *limit.Limiter
 
 	log     *slog.Logger
 	now     func() time.Time
@@ -59,7 +59,7 @@ type Store struct {
 	states      map[string]*fileState // by File.key
 	usage       *usage.Usage          // space usage of the most recently read valid snapshot, or nil
 	usageFile   File                  // the snapshot that usage describes
-	change      *usage.Usage          // difference from the previous snapshot, or nil
+	usageChange *usage.Usage          // difference from the previous snapshot, or nil
 }
 
 // Open returns a cluster's backup stores without accessing them.
@@ -143,7 +143,7 @@ func (p *Problem) Error() string { return p.Reason + ": " + p.Err.Error() }
 // isLimitation reports whether the problem is a limitation of the verification rather than a defect
 // in the file.
 func (p *Problem) isLimitation() bool {
-	return slices.Contains([]string{ReasonScratch, ReasonWalk, ReasonTooLarge, ReasonFormat}, p.Reason)
+	return slices.Contains([]string{ReasonScratch, ReasonWalkFailed, ReasonTooLarge, ReasonFormat}, p.Reason)
 }
 
 // problem returns a Problem whose error is formatted with fmt.Errorf.
@@ -154,12 +154,12 @@ func problem(reason, format string, args ...any) *Problem {
 // These are the values of Problem.Reason. docs/backups.md explains each of them.
 const (
 	// Found while listing the store.
-	ReasonNotRegular = "not_a_regular_file"
-	ReasonUnreadable = "unreadable"
-	ReasonLink       = "link_outside"
-	ReasonFuture     = "time_in_future"
-	ReasonNameTime   = "no_time_in_name"
-	ReasonNoMatch    = "no_match"
+	ReasonNotRegular   = "not_a_regular_file"
+	ReasonUnreadable   = "unreadable"
+	ReasonLinkOutside  = "link_outside"
+	ReasonFuture       = "time_in_future"
+	ReasonNoTimeInName = "no_time_in_name"
+	ReasonNoMatch      = "no_match"
 
 	// Found while reading the file. Each of these makes the snapshot invalid.
 	ReasonEmpty       = "empty"
@@ -172,10 +172,10 @@ const (
 	ReasonNoKeySpace  = "no_keyspace"
 
 	// The file could not be fully verified, so it is neither valid nor invalid.
-	ReasonScratch  = "scratch_directory"
-	ReasonWalk     = "walk_failed"
-	ReasonTooLarge = "too_large"
-	ReasonFormat   = "unsupported_format"
+	ReasonScratch    = "scratch_directory"
+	ReasonWalkFailed = "walk_failed"
+	ReasonTooLarge   = "too_large"
+	ReasonFormat     = "unsupported_format"
 
 	// Found by comparing the file with the cluster.
 	ReasonOtherCluster = "other_cluster"

@@ -191,8 +191,8 @@ func (f *fixture) refresh() (r StoreStatus, newest, valid, problems string) {
 	if r.Newest != nil {
 		newest = r.Newest.Name
 	}
-	if r.Valid != nil {
-		valid = r.Valid.Name
+	if r.NewestValid != nil {
+		valid = r.NewestValid.Name
 	}
 	for _, found := range r.Problems {
 		problems += found.Reason + " "
@@ -273,14 +273,14 @@ func TestChange(t *testing.T) {
 	event := record{revision: 3, key: "/registry/events/ci/a", version: 1}
 
 	f.write("monday.db", buildSnapshot(t, []record{pod}, 0, 0), time.Hour)
-	if r := f.refreshAndExpect("monday.db", "monday.db", ""); r.Change != nil {
-		t.Errorf("the first backup reports the change %+v", r.Change)
+	if r := f.refreshAndExpect("monday.db", "monday.db", ""); r.UsageChange != nil {
+		t.Errorf("the first backup reports the change %+v", r.UsageChange)
 	}
 
 	f.write("tuesday.db", buildSnapshot(t, []record{pod, event}, 0, 0), time.Minute)
 	r := f.refreshAndExpect("tuesday.db", "tuesday.db", "")
-	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 {
-		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.Change.Total())
+	if r.Usage.Total().Keys != 2 || r.UsageChange.Total().Keys != 1 {
+		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.UsageChange.Total())
 	}
 	if !strings.Contains(f.log.String(), `change="+44 B, 100% of it events in ci"`) {
 		t.Errorf("the change was not logged: %s", f.log.String())
@@ -314,7 +314,7 @@ func TestWithoutScratch(t *testing.T) {
 	f := newFixture(t, Config{ScratchDirectory: directory})
 
 	f.write("a.db", gzipped(etcdSnapshot(t)), time.Hour)
-	if r := f.refreshAndExpect("a.db", "", ReasonScratch); r.Unverified == nil || r.Newest.Invalid() {
+	if r := f.refreshAndExpect("a.db", "", ReasonScratch); r.NewestUnverified == nil || r.Newest.Invalid() {
 		t.Errorf("unexpected status %+v", r)
 	}
 
@@ -340,7 +340,7 @@ func TestUnsupportedFormat(t *testing.T) {
 		f := newFixture(t, Config{})
 		f.write("a.db", []byte(content), time.Hour)
 
-		if r := f.refreshAndExpect("a.db", "", ReasonFormat); r.Newest.Invalid() || r.Unverified != nil {
+		if r := f.refreshAndExpect("a.db", "", ReasonFormat); r.Newest.Invalid() || r.NewestUnverified != nil {
 			t.Errorf("unexpected status %+v", r)
 		}
 	}
@@ -441,8 +441,8 @@ func TestLeftovers(t *testing.T) {
 
 		r := f.refreshAndExpect("", "", ReasonNoMatch)
 		problems := fmt.Sprint(r.Problems)
-		if r.Files != 0 || !strings.Contains(problems, "7 files, but no complete snapshot that matches") {
-			t.Errorf("got %d files and problems %s", r.Files, problems)
+		if r.FileCount != 0 || !strings.Contains(problems, "7 files, but no complete snapshot that matches") {
+			t.Errorf("got %d files and problems %s", r.FileCount, problems)
 		}
 
 		f.write("a.db", etcdSnapshot(t), 2*time.Hour)
@@ -467,8 +467,8 @@ func TestOtherNames(t *testing.T) {
 		f.write("notes.txt", []byte("text"), time.Minute)
 		f.write("certificates.tar.gz", gzipped([]byte("pki")), time.Minute)
 		f.write(name, content, time.Hour)
-		if r := f.refreshAndExpect(name, name, ""); r.Files != 1 {
-			t.Errorf("%s: got %d files, want 1", name, r.Files)
+		if r := f.refreshAndExpect(name, name, ""); r.FileCount != 1 {
+			t.Errorf("%s: got %d files, want 1", name, r.FileCount)
 		}
 
 		// With a custom pattern, files are not recognized by their content.
@@ -502,8 +502,8 @@ func TestOddEntries(t *testing.T) {
 	got := strings.Fields(problems)
 	slices.Sort(got)
 	want := []string{ReasonNotRegular, ReasonFuture, ReasonUnreadable}
-	if newest != "good.db" || valid != "good.db" || r.Files != 1 || !slices.Equal(got, want) {
-		t.Errorf("got newest %s, valid %s, %d files, problems %q", newest, valid, r.Files, got)
+	if newest != "good.db" || valid != "good.db" || r.FileCount != 1 || !slices.Equal(got, want) {
+		t.Errorf("got newest %s, valid %s, %d files, problems %q", newest, valid, r.FileCount, got)
 	}
 }
 
@@ -515,14 +515,14 @@ func TestLinks(t *testing.T) {
 	// A file links to a location outside the store.
 	f := newFixture(t, Config{})
 	must(t, os.Symlink(outside.path("a.db"), f.path("a.db")))
-	if r := f.refreshAndExpect("", "", ReasonLink); !r.Partial() {
+	if r := f.refreshAndExpect("", "", ReasonLinkOutside); !r.Partial() {
 		t.Error("the store is reported as empty")
 	}
 
 	// A directory links to a location outside the store.
 	f = newFixture(t, Config{Path: "/*/*.db", Glob: true})
 	must(t, os.Symlink(outside.dir, f.path("node1")))
-	f.refreshAndExpect("", "", ReasonLink)
+	f.refreshAndExpect("", "", ReasonLinkOutside)
 
 	// A file links into a hidden directory, as in a Kubernetes volume.
 	f = newFixture(t, Config{})
@@ -557,8 +557,8 @@ func TestKinds(t *testing.T) {
 	f.write("etcd-snapshot-9", etcdSnapshot(t), 2*time.Hour)
 	f.write("etcd-snapshot-10", nil, time.Hour)
 
-	if r := f.refreshAndExpect("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.Files != 3 {
-		t.Errorf("got %d files, want 3", r.Files)
+	if r := f.refreshAndExpect("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.FileCount != 3 {
+		t.Errorf("got %d files, want 3", r.FileCount)
 	}
 }
 
@@ -633,7 +633,7 @@ func TestTimeFromName(t *testing.T) {
 	f.now = want.Add(time.Hour)
 	f.write("etcd.db", etcdSnapshot(t), 0)
 
-	r := f.refreshAndExpect("etcd-20261123.db", "etcd-20261123.db", ReasonNameTime)
+	r := f.refreshAndExpect("etcd-20261123.db", "etcd-20261123.db", ReasonNoTimeInName)
 	if midnight := want.Truncate(24 * time.Hour); !r.Newest.Time.Equal(midnight) {
 		t.Errorf("got time %v, want %v", r.Newest.Time, midnight)
 	}
@@ -647,7 +647,7 @@ func TestTimeZone(t *testing.T) {
 		f.write("etcd-2026-11-23_11:00/snapshot", etcdSnapshot(t), 0)
 
 		r, _, _, _ := f.refresh()
-		isRecent := r.Valid != nil && f.now.Sub(r.Valid.Time) == 5*time.Minute
+		isRecent := r.NewestValid != nil && f.now.Sub(r.NewestValid.Time) == 5*time.Minute
 		if wantValid && !isRecent {
 			t.Errorf("%s: unexpected status %+v", zone, r)
 		}
@@ -846,7 +846,7 @@ func TestFaultyDownloads(t *testing.T) {
 					r := s.Status()
 					isVerified := r.Newest != nil && r.Newest.Verification != nil
 					isDown := r.Err != nil
-					if isVerified || !r.Partial() || r.Unverified != nil || isDown != fault.wantDown {
+					if isVerified || !r.Partial() || r.NewestUnverified != nil || isDown != fault.wantDown {
 						t.Errorf("unexpected status %+v", r)
 					}
 
@@ -854,7 +854,7 @@ func TestFaultyDownloads(t *testing.T) {
 					objects.get = nil
 					must(t, s.Refresh(t.Context()))
 					s.Verify(t.Context())
-					if r := s.Status(); r.Valid == nil || r.Files != 1 || r.Partial() {
+					if r := s.Status(); r.NewestValid == nil || r.FileCount != 1 || r.Partial() {
 						t.Errorf("unexpected status after the retry: %+v", r)
 					}
 				})

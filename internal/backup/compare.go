@@ -36,8 +36,8 @@ const (
 type Comparison struct {
 	// SameCluster is whether the snapshot was taken from this cluster.
 	SameCluster etcd.Condition
-	// Current is whether the data is less than one backup interval older than the file.
-	Current etcd.Condition
+	// UpToDate is whether the data is less than one backup interval older than the file.
+	UpToDate etcd.Condition
 	// DataTime is the file's time, or an earlier time at which the cluster already had newer data.
 	DataTime time.Time
 }
@@ -48,8 +48,8 @@ func (c Comparison) withEarlierFindings(earlier Comparison) Comparison {
 	if c.SameCluster.Status == etcd.Unknown && earlier.SameCluster.Status == etcd.False {
 		c.SameCluster = earlier.SameCluster
 	}
-	if earlier.Current.Status == etcd.False {
-		c.Current = earlier.Current
+	if earlier.UpToDate.Status == etcd.False {
+		c.UpToDate = earlier.UpToDate
 	}
 	if !earlier.DataTime.IsZero() && earlier.DataTime.Before(c.DataTime) {
 		c.DataTime = earlier.DataTime
@@ -79,7 +79,7 @@ type sample struct {
 // observation.
 func (s *Store) Observe(o *etcd.Observation) {
 	// Without quorum, the revision may be stale. Behind a proxy, no members are visible.
-	if o == nil || o.ListErr != nil || len(o.HealthyVoters()) == 0 {
+	if o == nil || o.MemberListErr != nil || len(o.HealthyVoters()) == 0 {
 		return
 	}
 
@@ -129,9 +129,9 @@ func clockJumped(earlier, later time.Time) bool {
 // recordStartTimes records the earliest time at which each healthy voter is known to have been running.
 func (h *history) recordStartTimes(o *etcd.Observation) {
 	for _, m := range o.HealthyVoters() {
-		if !m.Process.Started.IsZero() {
+		if !m.Process.StartTime.IsZero() {
 			// Convert the start time to the local clock. Using the smallest skew gives the latest possible start.
-			h.runningSince[m.ID] = m.Process.Started.Add(-m.Process.SkewMin)
+			h.runningSince[m.ID] = m.Process.StartTime.Add(-m.Process.SkewMin)
 		} else if h.runningSince[m.ID].IsZero() {
 			h.runningSince[m.ID] = o.At
 		}
@@ -166,14 +166,14 @@ func (h *history) addSample(s sample, retention time.Duration) {
 // compare checks a valid snapshot against the cluster's history, given the expected interval between backups.
 func (h *history) compare(f File, interval time.Duration) Comparison {
 	unknown := etcd.Condition{Reason: "no healthy member has been seen yet"}
-	c := Comparison{SameCluster: unknown, Current: unknown, DataTime: f.Time}
+	c := Comparison{SameCluster: unknown, UpToDate: unknown, DataTime: f.Time}
 	if h.last == nil {
 		return c
 	}
 
 	c.SameCluster = h.sameCluster(f)
 	if c.SameCluster.Status != etcd.True {
-		c.Current.Reason = "the snapshot is not known to be from this cluster"
+		c.UpToDate.Reason = "the snapshot is not known to be from this cluster"
 		return c
 	}
 
@@ -197,14 +197,14 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 	wasRecentlyCurrent := next > 0 && f.Time.Sub(h.samples[next-1].at) <= interval
 	switch {
 	case lag > max(interval, clockTolerance):
-		c.Current = contradiction("the snapshot has revision %d, but %s before the file was written, "+
+		c.UpToDate = contradiction("the snapshot has revision %d, but %s before the file was written, "+
 			"the cluster had already reached revision %d: check whether the backup job copies an old file, "+
 			"or connects to a partitioned member or another cluster",
 			revision, lag.Round(time.Second), h.samples[next].revision)
 	case wasRecentlyCurrent:
-		c.Current = etcd.Condition{Status: etcd.True}
+		c.UpToDate = etcd.Condition{Status: etcd.True}
 	default:
-		c.Current.Reason = "the cluster's revision was not observed when the file was written"
+		c.UpToDate.Reason = "the cluster's revision was not observed when the file was written"
 	}
 	return c
 }
@@ -347,7 +347,7 @@ func (h *history) problems(f File) []Problem {
 	}
 
 	problems := f.Verification.Warnings(h.last.LowestQuota())
-	if current := f.Comparison.Current; current.Status == etcd.False {
+	if current := f.Comparison.UpToDate; current.Status == etcd.False {
 		problems = append(problems, *problem(ReasonOutdated, "%s", current.Reason))
 	}
 
@@ -362,7 +362,7 @@ func (h *history) problems(f File) []Problem {
 
 // hasMemberOlderThan reports whether a reachable member runs an older minor version than required.
 func (h *history) hasMemberOlderThan(required *semver.Version) bool {
-	return slices.ContainsFunc(h.last.Reachable(), func(m etcd.MemberState) bool {
+	return slices.ContainsFunc(h.last.ReachableMembers(), func(m etcd.MemberState) bool {
 		running, err := semver.NewVersion(m.Status.Version)
 		return err == nil && running.Major == required.Major && running.Minor < required.Minor
 	})

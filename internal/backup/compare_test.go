@@ -35,7 +35,7 @@ func (f *fixture) observe(s observation) {
 	endpoint := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: "https://client"}, Status: etcd.Status{Revision: s.revision}}
 	at := f.now.Add(-s.ago)
 	if s.uptime > 0 {
-		endpoint.Process.Started = at.Add(-s.uptime)
+		endpoint.Process.StartTime = at.Add(-s.uptime)
 	}
 
 	f.store.Observe(&etcd.Observation{
@@ -156,14 +156,14 @@ func TestComparison(t *testing.T) {
 
 			r := f.store.Status()
 			got := r.Newest.Comparison
-			if got.SameCluster.Status != test.wantSameCluster || got.Current.Status != test.wantCurrent {
+			if got.SameCluster.Status != test.wantSameCluster || got.UpToDate.Status != test.wantCurrent {
 				t.Errorf("got %+v, want SameCluster %v and Current %v", got, test.wantSameCluster, test.wantCurrent)
 			}
 			if age := f.now.Sub(got.DataTime).Round(time.Second); age != max(test.wantDataAge, hour) {
 				t.Errorf("the data is %s old, want %s", age, max(test.wantDataAge, hour))
 			}
 
-			isValid := r.Valid != nil
+			isValid := r.NewestValid != nil
 			if wantValid := test.wantSameCluster != etcd.False; isValid != wantValid {
 				t.Errorf("got valid %t, want %t", isValid, wantValid)
 			}
@@ -201,8 +201,8 @@ func TestContentsOfOtherCluster(t *testing.T) {
 	}
 
 	f.write("ours.db", buildSnapshot(t, records, 0, 0, original), time.Minute)
-	if r := f.refreshAndExpect("ours.db", "ours.db", ""); r.Usage == nil || r.Change != nil {
-		t.Errorf("got usage %v and change %v, want usage without a change", r.Usage, r.Change)
+	if r := f.refreshAndExpect("ours.db", "ours.db", ""); r.Usage == nil || r.UsageChange != nil {
+		t.Errorf("got usage %v and change %v, want usage without a change", r.Usage, r.UsageChange)
 	}
 }
 
@@ -236,7 +236,7 @@ func TestLongHistory(t *testing.T) {
 	twoDaysAgo := currentRevision - uint64(2*day/time.Minute)
 	f.write("a.db", buildSnapshot(t, []record{{revision: twoDaysAgo, key: "a", version: 1}}, 0, 0, original), 0)
 	r := f.refreshAndExpect("a.db", "a.db", ReasonOutdated)
-	if age := f.now.Sub(r.Valid.Comparison.DataTime); age > 2*day || age < 2*day-2*time.Hour {
+	if age := f.now.Sub(r.NewestValid.Comparison.DataTime); age > 2*day || age < 2*day-2*time.Hour {
 		t.Errorf("the data is %s old, want between 46h and 48h", age)
 	}
 }

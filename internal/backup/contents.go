@@ -45,8 +45,8 @@ type Bucket struct {
 	Bytes   int64 `json:"bytes"` // size of its pages; 0 for a small bucket that is stored inline
 }
 
-// Leases returns the size of the lease bucket.
-func (c *Contents) Leases() Bucket { return c.Buckets["lease"] }
+// LeaseBucket returns the size of the lease bucket.
+func (c *Contents) LeaseBucket() Bucket { return c.Buckets["lease"] }
 
 // readContents reads every page and record that etcd would read. Any error is either a *Problem or an
 // I/O error.
@@ -119,7 +119,7 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 	records := usage.NewRecords(c.CompactRevision, isCompacting)
 	err = read("key", func(name, value []byte) error { return addRecord(records, name, value) })
 	if errors.Is(err, usage.ErrTooManyKeys) {
-		return nil, &Problem{Reason: ReasonWalk, Err: usage.ErrTooManyKeys}
+		return nil, &Problem{Reason: ReasonWalkFailed, Err: usage.ErrTooManyKeys}
 	}
 	if err != nil {
 		return nil, err

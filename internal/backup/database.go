@@ -261,7 +261,7 @@ func (d *database) readNode(id uint64, level int) (page, error) {
 		return nil, err
 	}
 	if length > maxLeafSize {
-		return nil, problem(ReasonWalk, "page %d is larger than %d MiB", id, maxLeafSize>>20)
+		return nil, problem(ReasonWalkFailed, "page %d is larger than %d MiB", id, maxLeafSize>>20)
 	}
 	return d.read(id, length, level)
 }

@@ -115,7 +115,7 @@ func statLocal(root, name string, isLink bool) (f File, ok bool) {
 	}
 
 	if !filepath.IsLocal(target) {
-		p := problem(ReasonLink,
+		p := problem(ReasonLinkOutside,
 			"%s links to a location outside the store and is not followed: use its target as the store's path", name)
 		return File{Name: name, Size: -1, Problem: p}, true
 	}

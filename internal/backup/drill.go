@@ -22,8 +22,8 @@ type DrillResult struct {
 	Seconds  float64   `json:"seconds,omitempty"`  // duration of the drill
 	Reason   string    `json:"reason,omitempty"`   // why the drill failed
 
-	// Recovery maps each phase of a successful restore to its duration in seconds.
-	Recovery map[string]float64 `json:"recovery_seconds,omitempty"`
+	// RecoverySeconds maps each phase of a successful restore to its duration in seconds.
+	RecoverySeconds map[string]float64 `json:"recovery_seconds,omitempty"`
 	// Resources is the number of resource types that kube-apiserver listed.
 	Resources int `json:"resources,omitempty"`
 	// Objects is the number of objects that kube-apiserver returned.

@@ -31,7 +31,7 @@ func (s *Store) setTime(f *File) {
 			t, ok = timeInName(layout, f.Name, s.zone)
 		}
 		if !ok {
-			f.Problem = problem(ReasonNameTime, "%s contains no timestamp in the layout %q", f.Name, layout)
+			f.Problem = problem(ReasonNoTimeInName, "%s contains no timestamp in the layout %q", f.Name, layout)
 			return
 		}
 

@@ -160,7 +160,7 @@ func (p *Problem) hidesFiles() bool {
 	if p == nil {
 		return false
 	}
-	return p.Reason == ReasonUnreadable || p.Reason == ReasonLink
+	return p.Reason == ReasonUnreadable || p.Reason == ReasonLinkOutside
 }
 
 // matchesByName reports whether a file counts as a snapshot based on its name alone.

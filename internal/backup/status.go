@@ -42,20 +42,20 @@ const (
 
 // StoreStatus holds the results of listing and verifying a store.
 type StoreStatus struct {
-	Checked  time.Time // time of the last listing, or zero if there has been none
-	Err      error     // why the store is down; if set, the other fields may be stale
-	Files    int       // number of files that may be snapshots
-	Newest   *File     // newest fully written file
-	Valid    *File     // newest valid snapshot that is not known to be from another cluster
-	Problems []Problem // problems with the newest file and with unusable directory entries
+	ListedAt    time.Time // time of the last listing, or zero if there has been none
+	Err         error     // why the store is down; if set, the other fields may be stale
+	FileCount   int       // number of files that may be snapshots
+	Newest      *File     // newest fully written file
+	NewestValid *File     // newest valid snapshot that is not known to be from another cluster
+	Problems    []Problem // problems with the newest file and with unusable directory entries
 
-	// Unverified is a file that is newer than Valid and counts toward the backup age even though it is not
+	// NewestUnverified is a file that is newer than NewestValid and counts toward the backup age even though it is not
 	// known to be valid. A file qualifies if only its checksum could be verified, if the store has
 	// verify: false, or if the store is still waiting for its first result. Empty files never qualify.
-	Unverified *File
+	NewestUnverified *File
 
-	Usage  *usage.Usage // space usage of the most recently read valid snapshot, or nil
-	Change *usage.Usage // difference from the previous snapshot, or nil
+	Usage       *usage.Usage // space usage of the most recently read valid snapshot, or nil
+	UsageChange *usage.Usage // difference from the previous snapshot, or nil
 
 	Drill    DrillResult // last restore drill; its Time is zero if there has been none
 	DrillErr error       // why the drill result could not be read
@@ -101,7 +101,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 	defer s.mu.Unlock()
 
 	now := s.now()
-	s.lastRefresh = StoreStatus{Checked: now, Err: err, Drill: drill, DrillErr: drillErr}
+	s.lastRefresh = StoreStatus{ListedAt: now, Err: err, Drill: drill, DrillErr: drillErr}
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 			return found
 		}
 
-		valid, err := s.verifyInTurn(ctx, f)
+		valid, err := s.verifyWithLimit(ctx, f)
 		if err != nil {
 			return found
 		}
@@ -192,9 +192,9 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 	}
 }
 
-// verifyInTurn waits for a turn under s.Limit and then verifies a file. It returns an error only if
+// verifyWithLimit waits for a turn under s.Limit and then verifies a file. It returns an error only if
 // ctx is done.
-func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error) {
+func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err error) {
 	first, err := s.Limit.Wait(ctx, maxReadStall)
 	if err != nil {
 		return false, err
@@ -262,7 +262,7 @@ func (s *Store) nextToVerify() (File, bool) {
 
 		// Stop at the first valid snapshot. Also stop if only the checksum could be verified or the store has
 		// stalled, since reading older files would run into the same problem.
-		isOnlyChecksummed := f.Verification.hasValidChecksum() && f.Verification.Skipped != nil
+		isOnlyChecksummed := f.Verification.hasValidChecksum() && f.Verification.SkipReason != nil
 		if f.Valid() || isOnlyChecksummed || errors.Is(state.err, errStalled) {
 			break
 		}
@@ -282,7 +282,7 @@ func (s *Store) checkDue(state *fileState) bool {
 	if v == nil {
 		return true
 	}
-	if v.Skipped == nil || v.Skipped.Reason != ReasonScratch {
+	if v.SkipReason == nil || v.SkipReason.Reason != ReasonScratch {
 		return false
 	}
 
@@ -320,8 +320,8 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 	switch {
 	case v.Problem != nil:
 		s.log.Warn("snapshot verification failed", "file", f.Name, "reason", v.Problem.Reason, "err", v.Problem.Err)
-	case v.Skipped != nil:
-		s.logOnce(f, state, *v.Skipped)
+	case v.SkipReason != nil:
+		s.logOnce(f, state, *v.SkipReason)
 	default:
 		s.recordValid(s.attachResults(f))
 	}
@@ -341,8 +341,8 @@ func (s *Store) recordValid(f File) {
 	v := f.Verification
 	args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
 	isUsageSource := s.usage == v.Contents.Usage
-	if isUsageSource && s.change != nil {
-		args = append(args, "change", s.change.DescribeChange())
+	if isUsageSource && s.usageChange != nil {
+		args = append(args, "change", s.usageChange.DescribeChange())
 	}
 	s.log.Info("snapshot verified", args...)
 }
@@ -353,9 +353,9 @@ func (s *Store) keepUsage(f File) {
 	newest := f.Verification.Contents.Usage
 	newest.Shrink(maxUsageDirectories)
 
-	s.change = nil
+	s.usageChange = nil
 	if s.hasUsage() {
-		s.change = newest.Since(s.usage)
+		s.usageChange = newest.Sub(s.usage)
 	}
 	s.usage = newest
 	s.usageFile = f
@@ -413,10 +413,10 @@ func (s *Store) Status() StoreStatus {
 			r.addProblems(*f.Problem)
 			continue
 		}
-		r.Files++
+		r.FileCount++
 
 		state := s.states[f.key()]
-		if r.Valid != nil || !s.isComplete(f, state) {
+		if r.NewestValid != nil || !s.isComplete(f, state) {
 			continue
 		}
 		f = s.attachResults(f)
@@ -431,21 +431,21 @@ func (s *Store) Status() StoreStatus {
 
 		isNewest := r.Newest == &f
 		if f.Valid() {
-			r.Valid = &f
-		} else if r.Unverified == nil && s.countsAsUnverified(f, state, isNewest) {
-			r.Unverified = &f
+			r.NewestValid = &f
+		} else if r.NewestUnverified == nil && s.countsAsUnverified(f, state, isNewest) {
+			r.NewestUnverified = &f
 		}
 	}
 
 	if s.hasUsage() {
 		r.Usage = s.usage
-		r.Change = s.change
+		r.UsageChange = s.usageChange
 	}
 	return r
 }
 
 // countsAsUnverified reports whether a file that is not known to be valid still counts toward the
-// backup age. See StoreStatus.Unverified.
+// backup age. See StoreStatus.NewestUnverified.
 func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool {
 	if f.Verification.hasValidChecksum() && !f.Invalid() {
 		return true
@@ -478,8 +478,8 @@ func (s *Store) problems(f File, state *fileState) []Problem {
 		return nil
 	case v.Problem != nil:
 		return []Problem{*v.Problem}
-	case v.Skipped != nil:
-		return []Problem{*v.Skipped}
+	case v.SkipReason != nil:
+		return []Problem{*v.SkipReason}
 	}
 	return s.history.problems(f)
 }

@@ -24,12 +24,12 @@ const sectorSize = 512
 // --quota-backend-bytes is not set.
 const DefaultQuota = 2 << 30
 
-// Verification is the result of verifying a snapshot. If Problem is set, the snapshot is invalid. If Skipped
+// Verification is the result of verifying a snapshot. If Problem is set, the snapshot is invalid. If SkipReason
 // is set, its validity is unknown. Otherwise, it is valid.
 type Verification struct {
 	At          time.Time // when the verification finished
 	Problem     *Problem  // why the snapshot is invalid, or nil
-	Skipped     *Problem  // why the snapshot could not be fully verified, or nil
+	SkipReason  *Problem  // why the snapshot could not be fully verified, or nil
 	Contents    *Contents // set for a valid snapshot or an intact copy of a database file
 	Compression string    // see Reader.Compression
 	Size        int64     // decompressed size in bytes
@@ -37,7 +37,7 @@ type Verification struct {
 }
 
 // Valid reports whether the snapshot was fully verified and no problem was found. v may be nil.
-func (v *Verification) Valid() bool { return v != nil && v.Problem == nil && v.Skipped == nil }
+func (v *Verification) Valid() bool { return v != nil && v.Problem == nil && v.SkipReason == nil }
 
 // hasValidChecksum reports whether the checksum matched and no other defect was found.
 func (v *Verification) hasValidChecksum() bool {
@@ -103,7 +103,7 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64
 		case !isProblem:
 			return v, err
 		case p.isLimitation():
-			v.Skipped = p
+			v.SkipReason = p
 			return v, nil
 		}
 

@@ -141,9 +141,9 @@ func (e *Estimator) Estimate(now time.Time) (offset, maxError time.Duration, ok 
 	return lo + width/2, halfWidthRoundedUp, true
 }
 
-// Next returns the best time for the next request, which is less than a second after now. If the estimate
+// NextSampleTime returns the best time for the next request, which is less than a second after now. If the estimate
 // is exact, the server's clock ticks while that request is in flight, so the response halves the range.
-func (e *Estimator) Next(now time.Time) time.Time {
+func (e *Estimator) NextSampleTime(now time.Time) time.Time {
 	offset, _, ok := e.Estimate(now)
 	if !ok {
 		return now

@@ -135,7 +135,7 @@ func (sim *simulation) sleepUntilNext(t testing.TB, e *Estimator) {
 	t.Helper()
 
 	now := sim.localTime(sim.now)
-	wait := e.Next(now).Sub(now)
+	wait := e.NextSampleTime(now).Sub(now)
 	if wait < 0 || wait >= time.Second {
 		t.Fatalf("Next returned a wait of %v, want less than 1s", wait)
 	}

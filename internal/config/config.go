@@ -39,9 +39,9 @@ type Config struct {
 	// Settings for automated remediation. Used only by etcd_remediator.
 	Remediation *Remediation `yaml:"remediation"`
 
-	// Failed lists the clusters with an invalid file or missing credentials. A cluster that used to be valid is also
+	// FailedClusters lists the clusters with an invalid file or missing credentials. A cluster that used to be valid is also
 	// in Clusters, with its last valid settings.
-	Failed []Failure `yaml:"-"`
+	FailedClusters []Failure `yaml:"-"`
 	// Warnings describes settings that are valid but probably wrong, with one line per warning.
 	Warnings []string `yaml:"-"`
 }
@@ -89,12 +89,12 @@ func parseYAML(data []byte) (*yaml.Node, error) {
 
 // diagnostics collects the problems and warnings found in a configuration.
 type diagnostics struct {
-	file     string            // empty if the configuration comes from flags
-	lines    map[string]int    // line number of each field in the file, by path
-	flags    map[string]string // the flag or variable that set each field, by path
-	names    map[string]string // the flag or variable to suggest for setting each field, by path
-	problems []problem
-	warnings []string
+	file              string            // empty if the configuration comes from flags
+	lines             map[string]int    // line number of each field in the file, by path
+	originByPath      map[string]string // the flag or variable that set each field, by path
+	settingNameByPath map[string]string // the flag or variable to suggest for setting each field, by path
+	problems          []problem
+	warnings          []string
 }
 
 func newDiagnostics(file string) *diagnostics {
@@ -169,7 +169,7 @@ func (l location) isSet() bool { return l.lines[l.path] > 0 }
 // Messages that suggest another setting must use it unless that setting can only come from a file.
 func (l location) name() string {
 	key := l.path[strings.LastIndex(l.path, ".")+1:]
-	return cmp.Or(l.names[l.path], key)
+	return cmp.Or(l.settingNameByPath[l.path], key)
 }
 
 func (l location) errorf(format string, args ...any) {
@@ -193,7 +193,7 @@ func (l location) warnf(format string, args ...any) {
 func (l location) message(format string, args ...any) (line int, text string) {
 	text = fmt.Sprintf(format, args...)
 	for path := l.path; path != ""; path = parentPath(path) {
-		if flag := l.flags[path]; flag != "" {
+		if flag := l.originByPath[path]; flag != "" {
 			return 0, flag + ": " + text
 		}
 		if line == 0 {

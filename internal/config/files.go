@@ -39,7 +39,7 @@ type Failure struct {
 // Err joins the errors of all failed clusters. It returns nil if no cluster has failed.
 func (c *Config) Err() error {
 	var errs []error
-	for _, f := range c.Failed {
+	for _, f := range c.FailedClusters {
 		for line := range strings.SplitSeq(f.Err.Error(), "\n") {
 			errs = append(errs, fmt.Errorf("%s (cluster %s)", line, f.Name))
 		}
@@ -62,7 +62,7 @@ type Loader struct {
 func NewLoader(file string) *Loader { return &Loader{file: file} }
 
 // Load reads all files. If the main configuration file is invalid, Load returns an error and leaves the Loader
-// unchanged. Errors in individual clusters are returned in Config.Failed.
+// unchanged. Errors in individual clusters are returned in Config.FailedClusters.
 func (l *Loader) Load() (*Config, error) {
 	data, err := readFile(l.file)
 	if err != nil {
@@ -243,7 +243,7 @@ func (l *Loader) resolve() *Config {
 
 		d, isAmbiguous, err := chooseDefinition(byName[name], preferredFile)
 		if err != nil {
-			c.Failed = append(c.Failed, Failure{Name: name, Labels: d.cluster.Labels, Err: err})
+			c.FailedClusters = append(c.FailedClusters, Failure{Name: name, Labels: d.cluster.Labels, Err: err})
 		}
 
 		switch {
@@ -367,7 +367,7 @@ func (d *definition) startCheck() chan checkResult {
 // newLocation returns the cluster's location with no problems or warnings recorded.
 func (d *definition) newLocation() location {
 	return location{
-		diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags, names: d.at.names},
+		diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, originByPath: d.at.originByPath, settingNameByPath: d.at.settingNameByPath},
 		path:        d.at.path,
 	}
 }
@@ -526,7 +526,7 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 var invalidInName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
 // failedDefinitions returns the clusters from the previous version of an invalid file, marked as failed. If there
-// were none, it returns a placeholder cluster named after the file so that the error appears in Config.Failed.
+// were none, it returns a placeholder cluster named after the file so that the error appears in Config.FailedClusters.
 func failedDefinitions(path string, old *clusterFile, err error) []*definition {
 	at := location{diagnostics: &diagnostics{file: path}}
 	if old == nil || len(old.clusters) == 0 {

@@ -32,7 +32,7 @@ func summary(c *Config) string {
 		words = append(words, cluster.Name+endpoint[strings.LastIndex(endpoint, ":"):])
 	}
 
-	for _, f := range c.Failed {
+	for _, f := range c.FailedClusters {
 		words = append(words, "failed:"+f.Name)
 	}
 	return strings.Join(words, " ")

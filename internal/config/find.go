@@ -26,7 +26,7 @@ func Find(flags Cluster, getenv func(string) string) (c *Config, source string, 
 
 // findUnder is like Find, but looks for the host's files under root.
 func findUnder(root string, flags Cluster, getenv func(string) string) (*Config, string, error) {
-	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagByField), names: maps.Clone(flagByField)}
+	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagByField), settingNameByPath: maps.Clone(flagByField)}
 	if err := f.readUser(); err != nil {
 		return nil, "", err
 	}
@@ -50,16 +50,16 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", suggestSudo(err)
 	}
 
-	c, err := loadCluster(f.cluster, &diagnostics{flags: f.origins, names: f.names})
+	c, err := loadCluster(f.cluster, &diagnostics{originByPath: f.origins, settingNameByPath: f.settingNameByPath})
 	return c, source, err
 }
 
 // finder fills in the settings that were not set by flags.
 type finder struct {
-	cluster Cluster
-	getenv  func(string) string
-	origins map[string]string // the flag, variable, or file that set each field, by path
-	names   map[string]string // the flag or variable to suggest for setting each field, by path
+	cluster           Cluster
+	getenv            func(string) string
+	origins           map[string]string // the flag, variable, or file that set each field, by path
+	settingNameByPath map[string]string // the flag or variable to suggest for setting each field, by path
 }
 
 // clusterFieldPrefix is the prefix of all field paths in finder.origins.
@@ -126,11 +126,11 @@ func (f *finder) readTLS() error {
 	}
 
 	// Errors suggest a variable to users of variables, and a flag to users of flags.
-	f.names[clusterFieldPrefix+"tls.ca_file"] = "ETCDCTL_CACERT" // replaces ETCDCTL_INSECURE_SKIP_TLS_VERIFY
+	f.settingNameByPath[clusterFieldPrefix+"tls.ca_file"] = "ETCDCTL_CACERT" // replaces ETCDCTL_INSECURE_SKIP_TLS_VERIFY
 	hasKeyPairFlag := f.cluster.TLS.CertFile != "" || f.cluster.TLS.KeyFile != ""
 	if !hasKeyPairFlag {
-		f.names[clusterFieldPrefix+"tls.cert_file"] = "ETCDCTL_CERT"
-		f.names[clusterFieldPrefix+"tls.key_file"] = "ETCDCTL_KEY"
+		f.settingNameByPath[clusterFieldPrefix+"tls.cert_file"] = "ETCDCTL_CERT"
+		f.settingNameByPath[clusterFieldPrefix+"tls.key_file"] = "ETCDCTL_KEY"
 	}
 
 	for _, file := range f.tlsFiles() {

@@ -22,7 +22,7 @@ func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagByField) 
 // FromCluster validates a single cluster that does not come from a file. The names map gives the flag or
 // option that errors should name in place of a field path such as clusters[0].endpoints.
 func FromCluster(c Cluster, names map[string]string) (*Config, error) {
-	return loadCluster(c, &diagnostics{flags: names, names: names})
+	return loadCluster(c, &diagnostics{originByPath: names, settingNameByPath: names})
 }
 
 // loadCluster returns a validated configuration with c as its only cluster.

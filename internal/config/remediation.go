@@ -267,22 +267,24 @@ func DefaultPolicy(action string) Policy {
 	return p
 }
 
-// EndsOutage reports whether the policy's action can clear the NOSPACE alarm.
-func (p Policy) EndsOutage() bool { return p.Action == ActionRecoverSpace || p.Action == ActionDisarm }
+// CanClearNoSpace reports whether the policy's action can clear the NOSPACE alarm.
+func (p Policy) CanClearNoSpace() bool {
+	return p.Action == ActionRecoverSpace || p.Action == ActionDisarm
+}
 
 // QuorumLostAlert is the name of the alert that triggers a rescue snapshot.
 const QuorumLostAlert = "EtcdQuorumLost"
 
-// OnlyRescues reports whether p is a named snapshot policy without a store. Such a policy takes only rescue
+// IsRescueOnly reports whether p is a named snapshot policy without a store. Such a policy takes only rescue
 // snapshots.
-func (p Policy) OnlyRescues() bool {
+func (p Policy) IsRescueOnly() bool {
 	return p.Action == ActionSnapshot && p.Name != "" && p.Snapshot == nil
 }
 
-// Account returns the key under which the state file tracks the cooldown and budget, which is normally the policy
+// BudgetKey returns the key under which the state file tracks the cooldown and budget, which is normally the policy
 // name. Manual runs without a policy have one key per action so that a manual compaction does not use up the budget
 // for the defragmentation that follows it.
-func (p Policy) Account() string { return cmp.Or(p.Name, "(by hand) "+p.Action) }
+func (p Policy) BudgetKey() string { return cmp.Or(p.Name, "(by hand) "+p.Action) }
 
 // ParseEventsPrefix returns prefix unchanged, or an error if it is not a prefix of Kubernetes events.
 func ParseEventsPrefix(prefix string) (string, error) {
@@ -351,7 +353,7 @@ func (p *Policy) checkSnapshot(at location) {
 	matchesQuorumLost := slices.ContainsFunc(p.Matchers, func(m *labels.Matcher) bool {
 		return m.Name == "alertname" && m.Matches(QuorumLostAlert)
 	})
-	if p.OnlyRescues() && !matchesQuorumLost {
+	if p.IsRescueOnly() && !matchesQuorumLost {
 		at.errorf("the snapshot field is required unless the policy matches %s: add snapshot: {store: NAME}", QuorumLostAlert)
 	}
 }
@@ -425,13 +427,13 @@ func (p *Policy) coveredNames(clusters []Cluster) []string {
 // ForRemediator returns a copy of the configuration in which each policy's cluster patterns are replaced
 // by the names of the matching clusters.
 //
-// A cluster is moved to Failed if check returns an error for it or if it lacks a backup store that one of
+// A cluster is moved to FailedClusters if check returns an error for it or if it lacks a backup store that one of
 // its policies needs. Dropping only that policy would be unsafe because a manual run would then use the
 // defaults instead of the policy's limits.
 func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 	resolved := *c
 	resolved.Clusters = nil
-	resolved.Failed = slices.Clone(c.Failed)
+	resolved.FailedClusters = slices.Clone(c.FailedClusters)
 	resolved.Warnings = slices.Clone(c.Warnings)
 	resolved.Remediation = new(*c.Remediation)
 	resolved.Remediation.Policies = nil
@@ -467,19 +469,19 @@ func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 
 // addFailure adds a cluster to c.Failed. If the cluster is already listed, err is joined to the existing error.
 func (c *Config) addFailure(cluster Cluster, err error) {
-	i := slices.IndexFunc(c.Failed, func(f Failure) bool { return f.Name == cluster.Name })
+	i := slices.IndexFunc(c.FailedClusters, func(f Failure) bool { return f.Name == cluster.Name })
 	if i >= 0 {
-		c.Failed[i].Err = errors.Join(c.Failed[i].Err, err)
+		c.FailedClusters[i].Err = errors.Join(c.FailedClusters[i].Err, err)
 		return
 	}
 
-	c.Failed = append(c.Failed, Failure{Name: cluster.Name, Labels: cluster.Labels, Err: err})
+	c.FailedClusters = append(c.FailedClusters, Failure{Name: cluster.Name, Labels: cluster.Labels, Err: err})
 }
 
 // hasCluster reports whether a pattern matches any cluster, valid or failed.
 func (c *Config) hasCluster(pattern string) bool {
 	matchesValid := slices.ContainsFunc(c.Clusters, func(cluster Cluster) bool { return matchesName(pattern, cluster.Name) })
-	matchesFailed := slices.ContainsFunc(c.Failed, func(f Failure) bool { return matchesName(pattern, f.Name) })
+	matchesFailed := slices.ContainsFunc(c.FailedClusters, func(f Failure) bool { return matchesName(pattern, f.Name) })
 	return matchesValid || matchesFailed
 }
 

@@ -45,7 +45,7 @@ func TestClientResponses(t *testing.T) {
 	} {
 		server.set(func() { server.hook = func(context.Context, string) error { return serverErr } })
 
-		err := client.Read(t.Context(), serializableRead, 1)
+		err := client.ReadProbeKey(t.Context(), serializableRead, 1)
 		e, ok := errors.AsType[*Error](err)
 		if !errors.Is(err, want) || !ok || !e.FromServer || e.Method != "Range" {
 			t.Errorf("Read = %#v, want %v", err, want)
@@ -267,7 +267,7 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 		},
 		"defragmenting member, with process metrics": {
 			metrics:           inFlight,
-			options:           Processes,
+			options:           WithProcessInfo,
 			want:              ReasonDefragmenting,
 			wantDefragmenting: true,
 		},
@@ -278,12 +278,12 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 		},
 		"slow member, with process metrics": {
 			metrics:           idle,
-			options:           Processes,
+			options:           WithProcessInfo,
 			want:              ReasonTimeout,
 			wantDefragmenting: false,
 		},
 		"process metrics are unavailable": {
-			options:           Processes,
+			options:           WithProcessInfo,
 			want:              ReasonTimeout,
 			wantDefragmenting: true,
 		},
@@ -297,9 +297,9 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
 			e := c.Observe(ctx, test.options).Endpoints[0]
-			if e.Failure != test.want || e.Defragmenting() != test.wantDefragmenting || c.wasDown(e.URL) {
+			if e.FailureReason != test.want || e.Defragmenting() != test.wantDefragmenting || c.wasDown(e.URL) {
 				t.Errorf("got reason %q, defragmenting %t, and down %t; want %q, %t, and false",
-					e.Failure, e.Defragmenting(), c.wasDown(e.URL), test.want, test.wantDefragmenting)
+					e.FailureReason, e.Defragmenting(), c.wasDown(e.URL), test.want, test.wantDefragmenting)
 			}
 
 			server.set(func() { server.hook = nil })
@@ -335,13 +335,13 @@ func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
 	}
 }
 
-// With the Processes option, one read of /metrics per observation also supplies the quota.
+// With the WithProcessInfo option, one read of /metrics per observation also supplies the quota.
 func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
 	const metrics = "process_start_time_seconds 1\netcd_server_quota_backend_bytes 100\n"
 	c, reads := clusterWithMetrics(t, startFake(t, nil), metrics)
 
 	for i := range int32(2) {
-		e := c.Observe(t.Context(), Processes).Endpoints[0]
+		e := c.Observe(t.Context(), WithProcessInfo).Endpoints[0]
 		if e.Quota != 100 || e.ProcessErr != nil || reads.Load() != i+1 {
 			t.Errorf("got quota %d after %d requests (%v), want 100 after %d", e.Quota, reads.Load(), e.ProcessErr, i+1)
 		}

@@ -20,7 +20,7 @@ import (
 type Cluster struct {
 	cfg    config.Cluster
 	log    *slog.Logger
-	policy policy
+	policy discoveryPolicy
 
 	mu             sync.Mutex
 	secrets        *secrets // nil until the files have been read successfully

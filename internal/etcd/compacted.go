@@ -77,7 +77,7 @@ func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status
 	low := max(known.lowestReadable, 1)
 	high := max(status.Revision, 1) // the newest revision is always readable
 	for revision := low; ; revision = low + (high-low)/2 {
-		err := client.Read(ctx, serializableRead, revision)
+		err := client.ReadProbeKey(ctx, serializableRead, revision)
 		switch {
 		case err == nil:
 			high = revision

@@ -149,16 +149,16 @@ func mayBeRemote(m Member) bool {
 	return len(m.PeerURLs) == 0 || slices.ContainsFunc(m.PeerURLs, isRemote)
 }
 
-// policy decides which advertised URLs may be used. Anyone who can add a member controls the member list,
+// discoveryPolicy decides which advertised URLs may be used. Anyone who can add a member controls the member list,
 // so without these checks they could make the exporter present its client certificate to an arbitrary
 // service.
-type policy struct {
+type discoveryPolicy struct {
 	scheme   string         // https if any configured endpoint uses TLS
 	prefixes []netip.Prefix // allow_cidrs; empty allows any address
 }
 
-func newPolicy(cfg *config.Cluster) policy {
-	p := policy{scheme: "http", prefixes: cfg.AllowCIDRs}
+func newPolicy(cfg *config.Cluster) discoveryPolicy {
+	p := discoveryPolicy{scheme: "http", prefixes: cfg.AllowCIDRs}
 	if slices.ContainsFunc(cfg.Endpoints, usesTLS) {
 		p.scheme = "https"
 	}
@@ -171,7 +171,7 @@ var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
 
 // validateURL validates an advertised client URL and returns it in normalized form. local is true if the
 // member runs on this host.
-func (p policy) validateURL(advertised string, local bool) (*url.URL, error) {
+func (p discoveryPolicy) validateURL(advertised string, local bool) (*url.URL, error) {
 	if isSocket(advertised) {
 		return nil, errors.New("a unix socket is only used if it is a configured endpoint")
 	}
@@ -212,7 +212,7 @@ func (p policy) validateURL(advertised string, local bool) (*url.URL, error) {
 }
 
 // validateAddress validates an IP address that was advertised or that a host name resolved to.
-func (p policy) validateAddress(addr netip.Addr, local bool) error {
+func (p discoveryPolicy) validateAddress(addr netip.Addr, local bool) error {
 	addr = addr.Unmap().WithZone("")
 	contains := func(prefix netip.Prefix) bool { return prefix.Contains(addr) }
 

@@ -286,7 +286,7 @@ func TestPeerCertificates(t *testing.T) {
 	server.members = []*pb.Member{m}
 
 	c := newTestCluster(t, config.Cluster{}, server.url())
-	certificates := func() []PeerCertificate { return c.Observe(t.Context(), Certificates).PeerCertificates }
+	certificates := func() []PeerCertificate { return c.Observe(t.Context(), WithCertificates).PeerCertificates }
 	for range 2 { // the second result is cached
 		got := certificates()
 		if len(got) != 1 || got[0].URL != m.PeerURLs[0] || !got[0].Chain[0].NotAfter.Before(time.Now()) {

@@ -255,7 +255,7 @@ func scrape(t *testing.T, c *Cluster, timeout time.Duration) (Reason, error) {
 	defer cancel()
 
 	first := c.Observe(ctx, 0).Endpoints[0]
-	return first.Failure, first.StatusErr
+	return first.FailureReason, first.StatusErr
 }
 
 // concurrently calls f in n goroutines and returns the results.

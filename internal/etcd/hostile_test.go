@@ -93,7 +93,7 @@ func TestMemberListIsBounded(t *testing.T) {
 	client := newTestClient(t, config.Cluster{}, server.url())
 
 	// Fill the list exactly to the limit. Each member takes one row, plus one for each of its three URLs.
-	const maxMembers = maxRows / 4
+	const maxMembers = maxMemberListEntries / 4
 	for i := range maxMembers {
 		m := &pb.Member{ID: uint64(i + 1), PeerURLs: []string{"a"}, ClientURLs: []string{"b", "c"}}
 		server.members = append(server.members, m)

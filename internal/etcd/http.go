@@ -123,19 +123,19 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 
 // Process reads the endpoint's /metrics and estimates the member's clock skew from the Date header. It also
 // refreshes the value that Quota caches.
-func (c *Client) Process(ctx context.Context) (Process, error) {
+func (c *Client) Process(ctx context.Context) (ProcessInfo, error) {
 	c.keepMetricsConn.Store(true)
 	values, clock, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers, metricQuota)
 	if err != nil {
-		return Process{}, err
+		return ProcessInfo{}, err
 	}
 
 	if quota, ok := values[metricQuota]; ok {
 		c.quota.set(int64(quota), nil)
 	}
 
-	return Process{
-		Started:        time.UnixMilli(int64(values[metricStarted] * 1000)),
+	return ProcessInfo{
+		StartTime:      time.UnixMilli(int64(values[metricStarted] * 1000)),
 		DefragInflight: values[metricDefrag] > 0,
 		SlowWatchers:   int(values[metricSlowWatchers]),
 		// The Date header is truncated to whole seconds.

@@ -10,14 +10,14 @@ import (
 
 // Issue is a known bug in some versions of etcd.
 type Issue struct {
-	Number      string // number in etcd's issue tracker, or the ID of a security advisory
+	ID          string // number in etcd's issue tracker, or the ID of a security advisory
 	Severity    string // "critical" if data, quorum, or access control is at risk, otherwise "warning"
 	Ranges      []VersionRange
 	Description string
 
-	Defrag          bool // the issue makes defragmentation dangerous
-	Compact         bool // the issue makes compaction dangerous
-	WhileCatchingUp bool // the danger exists only while a member is catching up with the others
+	AffectsDefrag     bool // the issue makes defragmentation dangerous
+	AffectsCompaction bool // the issue makes compaction dangerous
+	WhileCatchingUp   bool // the danger exists only while a member is catching up with the others
 }
 
 // VersionRange is a range of affected releases.
@@ -41,156 +41,156 @@ func Issues() []Issue { return issues }
 
 var issues = []Issue{
 	{
-		Number:      "13766",
+		ID:          "13766",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.3"}},
 		Description: "killing a member under load can leave the members permanently inconsistent",
 	},
 	{
-		Number:      "14685",
-		Severity:    "critical",
-		Ranges:      []VersionRange{{"3.5.0", "3.5.6"}},
-		Description: "a crash during a defragmentation causes entries to be applied twice, so revisions diverge",
-		Defrag:      true,
+		ID:            "14685",
+		Severity:      "critical",
+		Ranges:        []VersionRange{{"3.5.0", "3.5.6"}},
+		Description:   "a crash during a defragmentation causes entries to be applied twice, so revisions diverge",
+		AffectsDefrag: true,
 	},
 	{
-		Number:          "20650",
+		ID:              "20650",
 		Severity:        "critical",
 		Ranges:          []VersionRange{{"3.4.0", "3.4.38"}, {"3.5.0", "3.5.23"}, {"3.6.0", "3.6.5"}},
 		Description:     "a defragmentation while the member is applying a snapshot from the leader can corrupt the database; see also issue 20271",
-		Defrag:          true,
+		AffectsDefrag:   true,
 		WhileCatchingUp: true,
 	},
 	{
-		Number:      "17780",
-		Severity:    "critical",
-		Ranges:      []VersionRange{{"3.4.0", "3.4.32"}, {"3.5.0", "3.5.14"}},
-		Description: "a crash during a compaction can make the revision go backward after the restart",
-		Compact:     true,
+		ID:                "17780",
+		Severity:          "critical",
+		Ranges:            []VersionRange{{"3.4.0", "3.4.32"}, {"3.5.0", "3.5.14"}},
+		Description:       "a crash during a compaction can make the revision go backward after the restart",
+		AffectsCompaction: true,
 	},
 	{
-		Number:      "11613",
-		Severity:    "critical",
-		Ranges:      []VersionRange{{"3.4.0", "3.4.4"}},
-		Description: "a defragmentation can corrupt data",
-		Defrag:      true,
+		ID:            "11613",
+		Severity:      "critical",
+		Ranges:        []VersionRange{{"3.4.0", "3.4.4"}},
+		Description:   "a defragmentation can corrupt data",
+		AffectsDefrag: true,
 	},
 	{
-		Number:      "14382",
+		ID:          "14382",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.5.3", "3.5.5"}},
 		Description: "a member that is killed after alarms were listed (for example, by etcdctl endpoint health) may fail to start again",
 	},
 	{
-		Number:      "14571",
+		ID:          "14571",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.5.5", "3.5.6"}},
 		Description: "with auth enabled, a member restored from a snapshot silently skips writes",
 	},
 	{
-		Number:      "17529",
+		ID:          "17529",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.31"}, {"3.5.0", "3.5.13"}},
 		Description: "slow watchers lose events after a compaction",
 	},
 	{
-		Number:      "20418",
+		ID:          "20418",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.42"}, {"3.5.0", "3.5.28"}, {"3.6.0", "3.6.9"}},
 		Description: "a linearizable read can be stale after the process was paused",
 	},
 	{
-		Number:      "CVE-2026-33413",
+		ID:          "CVE-2026-33413",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.42"}, {"3.5.0", "3.5.28"}, {"3.6.0", "3.6.9"}},
 		Description: "with auth enabled, unauthorized users can call the member list, alarm, lease, and compaction APIs",
 	},
 	{
-		Number:      "CVE-2026-33343",
+		ID:          "CVE-2026-33343",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.42"}, {"3.5.0", "3.5.28"}, {"3.6.0", "3.6.9"}},
 		Description: "with auth enabled, nested transactions bypass all key permissions",
 	},
 	{
-		Number:      "CVE-2026-73500",
+		ID:          "CVE-2026-73500",
 		Severity:    "critical",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.33"}, {"3.6.0", "3.6.14"}, {"3.7.0", "3.7.1"}},
 		Description: "any client can exhaust a member's memory with idle TLS connections",
 	},
 	{
-		Number:      "14370",
+		ID:          "14370",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.21"}, {"3.5.0", "3.5.5"}},
 		Description: "a single-member cluster acknowledges writes before they are durable",
 	},
 	{
-		Number:      "15247",
+		ID:          "15247",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.31"}, {"3.5.0", "3.5.13"}},
 		Description: "a stale leader revokes active leases, which deletes their keys",
 	},
 	{
-		Number:      "15271",
+		ID:          "15271",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.25"}, {"3.5.0", "3.5.8"}},
 		Description: "a watch goes back in time after a member loads a snapshot",
 	},
 	{
-		Number:      "15402",
+		ID:          "15402",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.8"}},
 		Description: "over TLS, heavy reads starve watches on the same connection",
 	},
 	{
-		Number:      "18679",
+		ID:          "18679",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.17"}},
 		Description: "a failed transaction can be partially persisted before etcd panics",
 	},
 	{
-		Number:      "18810",
+		ID:          "18810",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.35"}, {"3.5.0", "3.5.17"}},
 		Description: "a defragmentation on a full disk crashes the process",
 	},
 	{
-		Number:      "19179",
+		ID:          "19179",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.36"}, {"3.5.0", "3.5.18"}},
 		Description: "a watch opened at the revision being compacted misses a delete",
 	},
 	{
-		Number:      "20616",
+		ID:          "20616",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.38"}, {"3.5.0", "3.5.23"}, {"3.6.0", "3.6.5"}},
 		Description: "renewing a revoked lease reports success",
 	},
 	{
-		Number:      "20967",
+		ID:          "20967",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.26"}},
 		Description: "removed members can reappear after an upgrade to 3.6; upgrade to 3.5.26 first",
 	},
 	{
-		Number:      "20387",
+		ID:          "20387",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.6.0", "3.6.4"}},
 		Description: "a member fails to start when it replays a learner's promotion",
 	},
 	{
-		Number:      "22340",
+		ID:          "22340",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.35"}, {"3.6.0", "3.6.15"}, {"3.7.0", "3.7.2"}},
 		Description: "a received snapshot can be lost in a power failure, which prevents the member from starting",
 	},
 	{
-		Number:      "CVE-2026-44283",
+		ID:          "CVE-2026-44283",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.4.0", "3.4.44"}, {"3.5.0", "3.5.30"}, {"3.6.0", "3.6.11"}},
 		Description: "with auth enabled, a put inside a transaction skips permission checks",
 	},
 	{
-		Number:      "GHSA-xg4h-6gfc-h4m8",
+		ID:          "GHSA-xg4h-6gfc-h4m8",
 		Severity:    "warning",
 		Ranges:      []VersionRange{{"3.5.0", "3.5.33"}, {"3.6.0", "3.6.14"}, {"3.7.0", "3.7.1"}},
 		Description: "with auth enabled, permission for one key allows watching all keys after it",

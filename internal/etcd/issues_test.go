@@ -11,7 +11,7 @@ import (
 )
 
 func hasIssue(version, number string) bool {
-	return slices.ContainsFunc(KnownIssues(version), func(i Issue) bool { return i.Number == number })
+	return slices.ContainsFunc(KnownIssues(version), func(i Issue) bool { return i.ID == number })
 }
 
 // Each range must stay within one minor version because the table promises that a patch release fixes the
@@ -21,12 +21,12 @@ func TestIssues(t *testing.T) {
 	seen := map[string]bool{}
 
 	for _, i := range Issues() {
-		isComplete := validNumber.MatchString(i.Number) && i.Description != "" && len(i.Ranges) > 0
+		isComplete := validNumber.MatchString(i.ID) && i.Description != "" && len(i.Ranges) > 0
 		hasSeverity := i.Severity == "critical" || i.Severity == "warning"
-		if !isComplete || !hasSeverity || seen[i.Number] {
+		if !isComplete || !hasSeverity || seen[i.ID] {
 			t.Errorf("incomplete or duplicate issue %+v", i)
 		}
-		seen[i.Number] = true
+		seen[i.ID] = true
 
 		for _, r := range i.Ranges {
 			from := semver.New(r.From)
@@ -35,9 +35,9 @@ func TestIssues(t *testing.T) {
 			lastAffected.Patch--
 
 			sameMinor := from.Major == fixed.Major && from.Minor == fixed.Minor
-			coversBothEnds := hasIssue(r.From, i.Number) && hasIssue(lastAffected.String(), i.Number)
-			if !sameMinor || !coversBothEnds || hasIssue(r.Fixed, i.Number) {
-				t.Errorf("issue %s: invalid range from %s to %s", i.Number, from, fixed)
+			coversBothEnds := hasIssue(r.From, i.ID) && hasIssue(lastAffected.String(), i.ID)
+			if !sameMinor || !coversBothEnds || hasIssue(r.Fixed, i.ID) {
+				t.Errorf("issue %s: invalid range from %s to %s", i.ID, from, fixed)
 			}
 		}
 	}

@@ -22,41 +22,41 @@ type Observation struct {
 	Took      time.Duration   // time until the last response
 	Endpoints []EndpointState // configured endpoints first
 
-	// Starved is true if requests timed out while this process spent most of its time waiting for a CPU.
+	// CPUStarved is true if requests timed out while this process spent most of its time waiting for a CPU.
 	// In that case, the timeouts do not imply that the members are unhealthy.
-	Starved bool
+	CPUStarved bool
 
 	// ClusterID is the ID that most voters report, or 0 if no voter responded.
 	ClusterID uint64
-	// Members is the member list that most endpoints report, sorted by ID. If ListErr is set, Members holds
+	// Members is the member list that most endpoints report, sorted by ID. If MemberListErr is set, Members holds
 	// the last known list, or nil if no list was ever received.
-	Members []MemberState
-	ListErr error // why Members is not current
+	Members       []MemberState
+	MemberListErr error // why Members is not current
 
 	Alarms    []Alarm
 	AlarmsErr error // why Alarms may be incomplete
 
 	// CompactRevision is the revision of the last compaction, or 0 if the cluster has never been compacted.
-	// It is set only with the Compaction option.
+	// It requires WithCompactRevision.
 	CompactRevision int64
 	CompactErr      error
 
-	PeerCertificates []PeerCertificate      // only set with the Certificates option
+	PeerCertificates []PeerCertificate      // requires WithCertificates
 	RPCErrors        map[RPCErrorKey]uint64 // number of failed requests to the cluster since startup
 }
 
 // EndpointState holds the responses of one endpoint. Each request has its own error field.
 type EndpointState struct {
 	Endpoint
-	Status    Status
-	StatusErr error
-	Failure   Reason // why Status failed; empty if the endpoint is up
+	Status        Status
+	StatusErr     error
+	FailureReason Reason // why Status failed; empty if the endpoint is up
 	// Stalled is true if Status timed out but the member served a request that does not need the
 	// database. This happens during a defragmentation or when the disk is slow.
 	Stalled bool
 
-	List    *MemberList // as the endpoint sees it
-	ListErr error
+	MemberList    *MemberList // as the endpoint sees it
+	MemberListErr error
 
 	// Results of reading the probe key. The linearizable read involves the leader and a quorum, whereas the
 	// serializable read is served locally. "Permission denied" counts as success.
@@ -67,15 +67,15 @@ type EndpointState struct {
 
 	Quota int64 // database size limit in bytes; 0 if unknown
 
-	Certificates []*x509.Certificate // server chain, leaf first; only set with the Certificates option
+	Certificates []*x509.Certificate // server chain, leaf first; requires WithCertificates
 
-	Process    Process // only set with the Processes option
+	Process    ProcessInfo // requires WithProcessInfo
 	ProcessErr error
 }
 
-// Process holds the information that is only available from a member's /metrics.
-type Process struct {
-	Started        time.Time // according to the member's clock
+// ProcessInfo holds the information that is only available from a member's /metrics.
+type ProcessInfo struct {
+	StartTime      time.Time // according to the member's clock
 	DefragInflight bool      // etcd_disk_defrag_inflight (since etcd 3.4.18)
 	SlowWatchers   int       // watchers that have not been sent the newest revision
 
@@ -127,38 +127,38 @@ type Condition struct {
 // Up reports whether the endpoint responded to Maintenance.Status.
 func (e *EndpointState) Up() bool { return e.URL != "" && e.StatusErr == nil }
 
-// CannotConnect reports whether Status failed for a reason that is unrelated to the member's health,
+// StateUnknown reports whether Status failed for a reason that is unrelated to the member's health,
 // such as a TLS or DNS error. In that case, the member's state is unknown.
-func (e *EndpointState) CannotConnect() bool {
-	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, e.Failure)
+func (e *EndpointState) StateUnknown() bool {
+	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, e.FailureReason)
 }
 
-// QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when the
+// QuotaUsedRatio returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when the
 // fraction reaches 1. ok is false if the endpoint is down or the quota is unknown.
-func (e *EndpointState) QuotaUsed() (fraction float64, ok bool) {
+func (e *EndpointState) QuotaUsedRatio() (fraction float64, ok bool) {
 	if !e.Up() || e.Quota <= 0 {
 		return 0, false
 	}
 	return float64(e.Status.DBSize) / float64(e.Quota), true
 }
 
-// Reclaimable returns the number of bytes that a defragmentation would free.
-func (e *EndpointState) Reclaimable() int64 { return max(e.Status.DBSize-e.Status.DBInUse, 0) }
+// ReclaimableBytes returns the number of bytes that a defragmentation would free.
+func (e *EndpointState) ReclaimableBytes() int64 { return max(e.Status.DBSize-e.Status.DBInUse, 0) }
 
 // Fragmentation returns the reclaimable fraction of the database, from 0 to 1.
 func (e *EndpointState) Fragmentation() float64 {
 	if e.Status.DBSize <= 0 {
 		return 0
 	}
-	return float64(e.Reclaimable()) / float64(e.Status.DBSize)
+	return float64(e.ReclaimableBytes()) / float64(e.Status.DBSize)
 }
 
 // Defragmenting reports whether a defragmentation may be in progress, in which case the remediator must
 // wait. If Process is not available, a stalled member is assumed to be defragmenting. For a definite
-// result, use Failure or Process.DefragInflight.
+// result, use FailureReason or Process.DefragInflight.
 func (e *EndpointState) Defragmenting() bool {
-	if e.Process.Started.IsZero() {
-		return e.Failure == ReasonDefragmenting || e.Stalled
+	if e.Process.StartTime.IsZero() {
+		return e.FailureReason == ReasonDefragmenting || e.Stalled
 	}
 	return e.Process.DefragInflight
 }
@@ -174,10 +174,10 @@ func (m *MemberState) Healthy() Condition {
 		return Condition{Status: False, Reason: errNeverStarted.Error()}
 	case m.URL == "":
 		return Condition{Status: Unknown, Reason: errNoEndpoint.Error()}
-	case m.StatusErr != nil && m.CannotConnect():
-		return Condition{Status: Unknown, Reason: fmt.Sprintf("cannot connect (%s): %v", m.Failure, m.StatusErr)}
+	case m.StatusErr != nil && m.StateUnknown():
+		return Condition{Status: Unknown, Reason: fmt.Sprintf("cannot connect (%s): %v", m.FailureReason, m.StatusErr)}
 	case m.StatusErr != nil:
-		return Condition{Status: False, Reason: fmt.Sprintf("not responding (%s): %v", m.Failure, m.StatusErr)}
+		return Condition{Status: False, Reason: fmt.Sprintf("not responding (%s): %v", m.FailureReason, m.StatusErr)}
 	case !m.Learner && m.ReadErr != nil:
 		return Condition{Status: False, Reason: fmt.Sprintf("linearizable read failed: %v", m.ReadErr)}
 	default:
@@ -225,7 +225,7 @@ func (o *Observation) configuredEndpointHealth() []Condition {
 		switch {
 		case e.Discovered:
 			continue
-		case e.Up() || e.CannotConnect():
+		case e.Up() || e.StateUnknown():
 			health = append(health, Condition{Status: Unknown, Reason: ErrNoMemberList.Error()})
 		default:
 			health = append(health, Condition{Status: False, Reason: e.URL + " is not responding"})
@@ -267,7 +267,7 @@ func (o *Observation) HasQuorum() Condition {
 // HasLeader checks whether any reachable voter reports a leader.
 func (o *Observation) HasLeader() Condition {
 	reportsLeader := func(e EndpointState) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }
-	hasKnownState := func(e EndpointState) bool { return !e.CannotConnect() }
+	hasKnownState := func(e EndpointState) bool { return !e.StateUnknown() }
 
 	switch {
 	case slices.ContainsFunc(o.Endpoints, reportsLeader):
@@ -317,8 +317,8 @@ func (o *Observation) Views(property string) map[string]string {
 		}
 
 		switch {
-		case property == ViewMembership && e.List != nil:
-			views[e.URL] = e.List.Fingerprint()
+		case property == ViewMembership && e.MemberList != nil:
+			views[e.URL] = e.MemberList.Fingerprint()
 		case property == ViewLeader && e.Status.Leader != 0:
 			views[e.URL] = FormatID(e.Status.Leader)
 		case property == ViewClusterID:
@@ -352,8 +352,8 @@ func (o *Observation) Disagreements() []string {
 			messages = append(messages, fmt.Sprintf("%s is served by member %s, which is not in the member list",
 				e.URL, FormatID(e.Status.MemberID)))
 		}
-		if e.List == nil && !e.Status.Learner {
-			messages = append(messages, fmt.Sprintf("%s does not report its member list: %v", e.URL, e.ListErr))
+		if e.MemberList == nil && !e.Status.Learner {
+			messages = append(messages, fmt.Sprintf("%s does not report its member list: %v", e.URL, e.MemberListErr))
 		}
 	}
 	return messages
@@ -371,12 +371,12 @@ func (o *Observation) oneURLPerView(property string) []string {
 	return slices.Sorted(maps.Values(lowestURL))
 }
 
-// Join derives ClusterID and Members from what most endpoints report. It also updates each endpoint's Quota
-// and Failure fields.
+// DeriveMembers derives ClusterID and Members from what most endpoints report. It also updates each endpoint's Quota
+// and FailureReason fields.
 //
 // lastList is the fallback in case no endpoint returned a member list, and may be nil. lastMember maps each
 // endpoint to the member that last responded there.
-func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
+func (o *Observation) DeriveMembers(lastList *MemberList, lastMember map[string]uint64) {
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		if e.Up() && e.Status.DBQuota > 0 {
@@ -389,7 +389,7 @@ func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
 		dnsErr, isDNSErr := errors.AsType[*net.DNSError](e.StatusErr)
 		nameIsMissing := isDNSErr && dnsErr.IsNotFound
 		if nameIsMissing && hasResponded {
-			e.Failure = ReasonOther
+			e.FailureReason = ReasonOther
 		}
 	}
 
@@ -398,13 +398,13 @@ func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
 	list := o.majorityList()
 	switch {
 	case list != nil:
-		o.ListErr = nil
+		o.MemberListErr = nil
 	case lastList != nil:
 		list = lastList
-		o.ListErr = errStaleList
+		o.MemberListErr = errStaleList
 	default:
 		o.Members = nil
-		o.ListErr = ErrNoMemberList
+		o.MemberListErr = ErrNoMemberList
 		return
 	}
 
@@ -444,13 +444,13 @@ func (o *Observation) majorityList() *MemberList {
 	candidates := map[string]*candidate{}
 	best := &candidate{}
 	for _, e := range o.Endpoints {
-		if e.List == nil {
+		if e.MemberList == nil {
 			continue
 		}
 
-		key := e.List.Fingerprint()
+		key := e.MemberList.Fingerprint()
 		if candidates[key] == nil {
-			candidates[key] = &candidate{list: e.List}
+			candidates[key] = &candidate{list: e.MemberList}
 		}
 
 		c := candidates[key]
@@ -472,7 +472,7 @@ func newMemberState(m Member, e *EndpointState) MemberState {
 		if !m.Started() {
 			err = errNeverStarted
 		}
-		failed := EndpointState{StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err}
+		failed := EndpointState{StatusErr: err, MemberListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err}
 		return MemberState{Member: m, EndpointState: failed}
 	}
 
@@ -544,8 +544,8 @@ func (o *Observation) Revision() int64 {
 	return highest
 }
 
-// Reachable returns the members that responded to Maintenance.Status, including learners.
-func (o *Observation) Reachable() []MemberState {
+// ReachableMembers returns the members that responded to Maintenance.Status, including learners.
+func (o *Observation) ReachableMembers() []MemberState {
 	return slices.DeleteFunc(slices.Clone(o.Members), func(m MemberState) bool { return !m.Up() })
 }
 
@@ -558,7 +558,7 @@ func (o *Observation) HealthyVoters() []MemberState {
 // Before etcd 3.6, the quota is only available from /metrics, which k3s and RKE2 serve only on loopback.
 func (o *Observation) LowestQuota() int64 {
 	var lowest int64
-	for _, m := range o.Reachable() {
+	for _, m := range o.ReachableMembers() {
 		if m.Quota <= 0 {
 			continue
 		}

@@ -16,7 +16,7 @@ import (
 
 func TestConditions(t *testing.T) {
 	const unknown = math.MinInt // stands for an unknown failure tolerance
-	lastList := etcdtest.Cluster(3).Endpoints[0].List
+	lastList := etcdtest.Cluster(3).Endpoints[0].MemberList
 	failAll := func(o *etcd.Observation, reason etcd.Reason) {
 		for i := range o.Endpoints {
 			etcdtest.Fail(&o.Endpoints[i], reason)
@@ -91,7 +91,7 @@ func TestConditions(t *testing.T) {
 	} {
 		o := etcdtest.Cluster(3)
 		test.change(o)
-		o.Join(test.lastList, nil)
+		o.DeriveMembers(test.lastList, nil)
 
 		got := o.HasQuorum()
 		lacksReason := got.Status != etcd.True && got.Reason == ""
@@ -140,7 +140,7 @@ func TestNamesDisappear(t *testing.T) {
 			o.Endpoints[i].StatusErr = test.err
 		}
 
-		o.Join(nil, test.lastMember)
+		o.DeriveMembers(nil, test.lastMember)
 		if got := o.HasQuorum(); got.Status != test.wantQuorum {
 			t.Errorf("%s: quorum %v, want %v", name, got, test.wantQuorum)
 		}
@@ -158,7 +158,7 @@ func TestDisagreements(t *testing.T) {
 			change: func(*etcd.Observation) {},
 		},
 		"member lists differ": {
-			change: func(o *etcd.Observation) { o.Endpoints[2].List = &other },
+			change: func(o *etcd.Observation) { o.Endpoints[2].MemberList = &other },
 			want:   []string{"https://m1:2379 and https://m3:2379 report different member lists"},
 		},
 		"member is missing from the list": {
@@ -167,8 +167,8 @@ func TestDisagreements(t *testing.T) {
 		},
 		"MemberList request fails": {
 			change: func(o *etcd.Observation) {
-				o.Endpoints[2].List = nil
-				o.Endpoints[2].ListErr = errors.New("timeout")
+				o.Endpoints[2].MemberList = nil
+				o.Endpoints[2].MemberListErr = errors.New("timeout")
 			},
 			want: []string{"https://m3:2379 does not report its member list: timeout"},
 		},
@@ -176,13 +176,13 @@ func TestDisagreements(t *testing.T) {
 			change: func(o *etcd.Observation) {
 				o.Endpoints[2].Status.Learner = true
 				o.Endpoints[2].Status.Leader = 7
-				o.Endpoints[2].List = nil
+				o.Endpoints[2].MemberList = nil
 			},
 		},
 	} {
 		o := etcdtest.Cluster(3)
 		test.change(o)
-		o.Join(nil, nil)
+		o.DeriveMembers(nil, nil)
 
 		if got := o.Disagreements(); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %q, want %q", name, got, test.want)

@@ -17,13 +17,13 @@ import (
 type ObserveOption uint8
 
 const (
-	// Certificates reads the certificates presented at the client and peer URLs, with at most one handshake
+	// WithCertificates reads the certificates presented at the client and peer URLs, with at most one handshake
 	// per URL every 10 minutes.
-	Certificates ObserveOption = 1 << iota
-	// Compaction determines the compacted revision.
-	Compaction
-	// Processes reads each member's /metrics and clock, and refreshes the quota.
-	Processes
+	WithCertificates ObserveOption = 1 << iota
+	// WithCompactRevision determines the compacted revision.
+	WithCompactRevision
+	// WithProcessInfo reads each member's /metrics and clock, and refreshes the quota.
+	WithProcessInfo
 	// FailFast waits only briefly for endpoints that were down in the last observation. Do not set it on
 	// every call, or a slow endpoint will never be reported as up again.
 	FailFast
@@ -94,14 +94,14 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	group.Wait()
 
 	starved := stopWatchingScheduling()
-	o.Starved = starved && o.hasTimeout()
-	c.join(o)
+	o.CPUStarved = starved && o.hasTimeout()
+	c.deriveMembers(o)
 	o.Alarms, o.AlarmsErr = statusAlarms(o)
 
-	if options&Compaction != 0 {
+	if options&WithCompactRevision != 0 {
 		group.Go(func() { o.CompactRevision, o.CompactErr = c.findCompaction(ctx, o) })
 	}
-	if options&Certificates != 0 {
+	if options&WithCertificates != 0 {
 		c.readPeerCertificates(ctx, &group, o)
 	}
 	for _, observer := range observers {
@@ -109,15 +109,15 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	}
 	group.Wait()
 
-	c.join(o) // the second round may have changed the failure reasons
+	c.deriveMembers(o) // the second round may have changed the failure reasons
 	o.Took = time.Since(o.At)
 
 	// Do not remember failures caused by cancellation or local CPU starvation, which say nothing about the
 	// state of the cluster.
 	canceled := errors.Is(ctx.Err(), context.Canceled)
-	if !canceled && !o.Starved {
+	if !canceled && !o.CPUStarved {
 		c.recordFailures(o)
-		if o.ListErr == nil {
+		if o.MemberListErr == nil {
 			c.discover(o.memberList())
 		}
 	}
@@ -136,8 +136,8 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	return failure != "" && !wasBusy
 }
 
-// join records which member serves each endpoint and calls o.Join with the state from earlier observations.
-func (c *Cluster) join(o *Observation) {
+// deriveMembers records which member serves each endpoint and calls o.Join with the state from earlier observations.
+func (c *Cluster) deriveMembers(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -146,7 +146,7 @@ func (c *Cluster) join(o *Observation) {
 			c.lastMember[e.URL] = e.Status.MemberID
 		}
 	}
-	o.Join(c.lastList, c.lastMember)
+	o.DeriveMembers(c.lastList, c.lastMember)
 }
 
 // endpointObserver queries one endpoint during an observation.
@@ -167,7 +167,7 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	wasConnected := c.isConnected()
 
 	readProcess := sync.OnceFunc(func() {
-		if o.options&Processes != 0 {
+		if o.options&WithProcessInfo != 0 {
 			c.quota.expire()
 			e.Process, e.ProcessErr = c.Process(ctx)
 		}
@@ -186,13 +186,13 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 
 		// If Status opened a new connection, the certificates are already cached, which saves a handshake.
 		// Errors are ignored because StatusErr already reports an endpoint that is down.
-		needsCertificates := o.options&Certificates != 0 && c.dialer.isTLS()
+		needsCertificates := o.options&WithCertificates != 0 && c.dialer.isTLS()
 		if needsCertificates && ctx.Err() == nil {
 			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
 		}
 	})
 
-	group.Go(func() { e.List, e.ListErr = c.MemberList(ctx) })
+	group.Go(func() { e.MemberList, e.MemberListErr = c.MemberList(ctx) })
 	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, linearizableRead) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, serializableRead) })
 }
@@ -200,10 +200,10 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 // readStatus calls Status and, if that fails, determines the reason.
 func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 	// A defragmentation may be over by the time Status times out, so check for it halfway to the deadline.
-	// Skip the check if the connection is new (the handshake may explain the delay) or if the Processes
+	// Skip the check if the connection is new (the handshake may explain the delay) or if the WithProcessInfo
 	// option already reads /metrics.
 	deadline, hasDeadline := ctx.Deadline()
-	readsMetrics := o.options&Processes != 0
+	readsMetrics := o.options&WithProcessInfo != 0
 	if hasDeadline && wasConnected && !readsMetrics {
 		timer := time.AfterFunc(time.Until(deadline)/2, func() { o.isDefragmenting() })
 		defer timer.Stop()
@@ -214,14 +214,14 @@ func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 		return
 	}
 
-	e.Failure = Classify(e.StatusErr)
+	e.FailureReason = Classify(e.StatusErr)
 	rpcErr, ok := errors.AsType[*Error](e.StatusErr)
 	connectionFailed := ok && rpcErr.isConnectionError()
-	if connectionFailed && e.Failure == ReasonOther {
+	if connectionFailed && e.FailureReason == ReasonOther {
 		// gRPC reports connection errors only as text, so open another connection to find the cause.
 		if cause := o.client.dialer.diagnose(ctx); cause != nil {
 			e.StatusErr = wrapError("Status", cause)
-			e.Failure = Classify(cause)
+			e.FailureReason = Classify(cause)
 		}
 	}
 }
@@ -230,13 +230,13 @@ func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 // The result is available after group.Wait returns.
 func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitGroup) {
 	e := o.result
-	if e.Failure != ReasonTimeout {
+	if e.FailureReason != ReasonTimeout {
 		return
 	}
 
 	// The member is stalled if it still responds to MemberList or to an HTTP request, neither of which
 	// needs the database. With failFast, there is no time for the HTTP request.
-	listedMembers := e.ListErr == nil
+	listedMembers := e.MemberListErr == nil
 	e.Stalled = listedMembers
 	if !listedMembers && !o.failFast {
 		group.Go(func() {
@@ -245,16 +245,16 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 		})
 	}
 
-	// Read /metrics unless the Processes option has done so or the member is unlikely to respond in time.
+	// Read /metrics unless the WithProcessInfo option has done so or the member is unlikely to respond in time.
 	worthWaiting := listedMembers || !o.failFast
-	needsMetrics := o.options&Processes == 0 && worthWaiting && o.client.isConnected()
+	needsMetrics := o.options&WithProcessInfo == 0 && worthWaiting && o.client.isConnected()
 	group.Go(func() {
 		defragmenting := e.Process.DefragInflight
 		if !defragmenting && needsMetrics {
 			defragmenting = o.isDefragmenting()
 		}
 		if defragmenting {
-			e.Failure = ReasonDefragmenting
+			e.FailureReason = ReasonDefragmenting
 		}
 	})
 }
@@ -262,7 +262,7 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 // probe reads the probe key and returns how long the read took.
 func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, error) {
 	start := time.Now()
-	err := c.Read(ctx, linearizable, 0)
+	err := c.ReadProbeKey(ctx, linearizable, 0)
 	if errors.Is(err, ErrPermissionDenied) { // a denial still proves that the member is serving reads
 		err = nil
 	}
@@ -374,15 +374,15 @@ func (c *Cluster) recordFailures(o *Observation) {
 		}
 
 		c.wasStalled[e.URL] = e.Stalled
-		if c.lastFailure[e.URL] == e.Failure {
+		if c.lastFailure[e.URL] == e.FailureReason {
 			continue
 		}
 
-		c.lastFailure[e.URL] = e.Failure
+		c.lastFailure[e.URL] = e.FailureReason
 		if e.Up() {
 			c.log.Info("endpoint is up again", "url", e.URL)
 		} else {
-			c.log.Warn("endpoint is down", "url", e.URL, "reason", string(e.Failure), "err", e.StatusErr)
+			c.log.Warn("endpoint is down", "url", e.URL, "reason", string(e.FailureReason), "err", e.StatusErr)
 		}
 	}
 }

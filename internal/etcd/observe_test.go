@@ -75,13 +75,13 @@ func TestObserveWithHangingEndpoint(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 	defer cancel()
-	o := c.Observe(ctx, Compaction)
+	o := c.Observe(ctx, WithCompactRevision)
 
 	if o.Endpoints[0].Up() || !o.Endpoints[1].Up() {
 		t.Errorf("want only the second endpoint to be up: %+v", o.Endpoints)
 	}
-	if o.ListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" {
-		t.Errorf("got members %v (%v), want only member a", o.Members, o.ListErr)
+	if o.MemberListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" {
+		t.Errorf("got members %v (%v), want only member a", o.Members, o.MemberListErr)
 	}
 
 	// The compacted revision is found in the second round, which succeeds only if the first round left it

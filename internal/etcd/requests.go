@@ -21,9 +21,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxRows limits the combined number of members and URLs in a member list because each member and each URL
+// maxMemberListEntries limits the combined number of members and URLs in a member list because each member and each URL
 // becomes a time series.
-const maxRows = 1024
+const maxMemberListEntries = 1024
 
 // Status calls the Maintenance.Status RPC.
 func (c *Client) Status(ctx context.Context) (Status, error) {
@@ -78,8 +78,8 @@ func (c *Client) MemberList(ctx context.Context) (*MemberList, error) {
 		}
 
 		rows += 1 + len(m.GetPeerURLs()) + len(m.GetClientURLs())
-		if rows > maxRows {
-			return nil, wrapError("MemberList", fmt.Errorf("invalid member list: more than %d members and URLs", maxRows))
+		if rows > maxMemberListEntries {
+			return nil, wrapError("MemberList", fmt.Errorf("invalid member list: more than %d members and URLs", maxMemberListEntries))
 		}
 
 		list.Members = append(list.Members, Member{
@@ -106,16 +106,16 @@ func redactUser(advertised []string) []string {
 	return urls
 }
 
-// Values for the linearizable parameter of Read.
+// Values for the linearizable parameter of ReadProbeKey.
 const (
 	linearizableRead = true
 	serializableRead = false
 )
 
-// Read performs a count-only read of the probe key, so no value is loaded or sent. A linearizable read
+// ReadProbeKey performs a count-only read of the probe key, so no value is loaded or sent. A linearizable read
 // involves the leader and a quorum, whereas a serializable read is served locally. A revision of 0 means
 // the current revision.
-func (c *Client) Read(ctx context.Context, linearizable bool, revision int64) error {
+func (c *Client) ReadProbeKey(ctx context.Context, linearizable bool, revision int64) error {
 	options := []clientv3.OpOption{clientv3.WithCountOnly(), clientv3.WithRev(revision)}
 	if !linearizable {
 		options = append(options, clientv3.WithSerializable())

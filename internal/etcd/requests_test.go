@@ -68,8 +68,8 @@ func TestEmulatedEtcd(t *testing.T) {
 	url := server.url()
 
 	o := newTestCluster(t, config.Cluster{}, url).Observe(t.Context(), 0)
-	if e := o.Endpoints[0]; e.Failure != ReasonNotEtcd || !e.CannotConnect() {
-		t.Errorf("reason %q (%v), want %q", e.Failure, e.StatusErr, ReasonNotEtcd)
+	if e := o.Endpoints[0]; e.FailureReason != ReasonNotEtcd || !e.StateUnknown() {
+		t.Errorf("reason %q (%v), want %q", e.FailureReason, e.StatusErr, ReasonNotEtcd)
 	}
 	if o.HasLeader().Status != Unknown || o.HasQuorum().Status == False {
 		t.Errorf("got leader %+v and quorum %+v, want an unknown leader and no loss of quorum",

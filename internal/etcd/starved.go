@@ -44,7 +44,7 @@ func watchScheduling() (stop func() (starved bool)) {
 // hasTimeout reports whether a request to any endpoint has timed out.
 func (o *Observation) hasTimeout() bool {
 	for _, e := range o.Endpoints {
-		if slices.ContainsFunc([]error{e.StatusErr, e.ListErr, e.ReadErr, e.SerializableErr}, isTimeout) {
+		if slices.ContainsFunc([]error{e.StatusErr, e.MemberListErr, e.ReadErr, e.SerializableErr}, isTimeout) {
 			return true
 		}
 	}

@@ -95,10 +95,10 @@ func (o *Observation) configuredEndpointsOf(group []EndpointState) (count int) {
 	var urls []string
 	for _, e := range group {
 		urls = append(urls, e.URL)
-		if e.List == nil {
+		if e.MemberList == nil {
 			continue
 		}
-		for _, m := range e.List.Members {
+		for _, m := range e.MemberList.Members {
 			urls = append(urls, m.ClientURLs...)
 		}
 	}
@@ -115,10 +115,10 @@ func (o *Observation) configuredEndpointsOf(group []EndpointState) (count int) {
 // lists the member, as when only learners respond (they return no member list).
 func listedMember(group []EndpointState, e EndpointState) Member {
 	for _, other := range group {
-		if other.List == nil {
+		if other.MemberList == nil {
 			continue
 		}
-		for _, m := range other.List.Members {
+		for _, m := range other.MemberList.Members {
 			if m.ID == e.Status.MemberID {
 				return m
 			}

@@ -50,7 +50,7 @@ func TestSurvivors(t *testing.T) {
 			change: func(e []etcd.EndpointState) {
 				e[0].Status.ClusterID++
 				e[0].Status.Revision += 100
-				e[0].List = &etcd.MemberList{Members: e[0].List.Members[:1]}
+				e[0].MemberList = &etcd.MemberList{Members: e[0].MemberList.Members[:1]}
 				e[0].ReadErr = nil
 				etcdtest.Fail(&e[1], etcd.ReasonRefused)
 			},
@@ -71,7 +71,7 @@ func TestSurvivors(t *testing.T) {
 				o.Endpoints[i].ReadErr = context.DeadlineExceeded
 			}
 			test.change(o.Endpoints)
-			o.Join(nil, nil)
+			o.DeriveMembers(nil, nil)
 
 			var got []int
 			for _, m := range o.Survivors() {

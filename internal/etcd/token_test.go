@@ -28,7 +28,7 @@ func startFakeWithAuth(t *testing.T) (*fakeServer, config.Cluster) {
 // expectReadsSucceed sends many concurrent requests and expects all of them to succeed.
 func expectReadsSucceed(t *testing.T, client *Client) {
 	t.Helper()
-	for _, err := range concurrently(16, func() error { return client.Read(t.Context(), linearizableRead, 0) }) {
+	for _, err := range concurrently(16, func() error { return client.ReadProbeKey(t.Context(), linearizableRead, 0) }) {
 		if err != nil {
 			t.Error(err)
 		}
@@ -74,7 +74,7 @@ func TestPasswordIsChanged(t *testing.T) {
 		server.certAuth = true
 	})
 	for range 3 {
-		for _, err := range concurrently(16, func() error { return client.Read(t.Context(), linearizableRead, 0) }) {
+		for _, err := range concurrently(16, func() error { return client.ReadProbeKey(t.Context(), linearizableRead, 0) }) {
 			if Classify(err) != ReasonAuth {
 				t.Errorf("got %v, want an authentication error", err)
 			}
@@ -109,12 +109,12 @@ func TestStatusWithoutToken(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		if err := c.Client(server.url()).Read(ctx, linearizableRead, 0); err == nil {
+		if err := c.Client(server.url()).ReadProbeKey(ctx, linearizableRead, 0); err == nil {
 			t.Errorf("%s: a read succeeded without a token", name)
 		}
 
 		server.set(func() { server.hook = nil }) // there is a leader again
-		if err := c.Client(server.url()).Read(t.Context(), linearizableRead, 0); err != nil {
+		if err := c.Client(server.url()).ReadProbeKey(t.Context(), linearizableRead, 0); err != nil {
 			t.Errorf("%s: the read failed after the recovery: %v", name, err)
 		}
 	}
@@ -150,7 +150,7 @@ func TestRoleChanges(t *testing.T) {
 		return nil
 	}
 
-	if err := client.Read(t.Context(), serializableRead, 0); err != nil {
+	if err := client.ReadProbeKey(t.Context(), serializableRead, 0); err != nil {
 		t.Error(err)
 	}
 }

@@ -70,7 +70,7 @@ type region struct {
 	root       string // root of the Kubernetes API server that owns the keys, if any
 	keys       int64
 	meanBytes  int64 // mean size of a key and its value
-	canOpen    bool  // the region is a whole directory that may have subdirectories
+	canSplit   bool  // the region is a whole directory that may have subdirectories
 	hasObjects bool  // at least one value looks like a Kubernetes object
 }
 
@@ -139,16 +139,16 @@ func (e *estimator) trackLargest(object Object) {
 // first, until it has sent maxSearchRequests requests, and then samples or measures each region.
 func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
 	var regions []region
-	pending := []region{{directory: directory, canOpen: true}}
+	pending := []region{{directory: directory, canSplit: true}}
 	for len(pending) > 0 {
 		r := pending[0]
 		pending = pending[1:]
-		if !r.canOpen || e.requests >= e.maxSearchRequests {
+		if !r.canSplit || e.requests >= e.maxSearchRequests {
 			regions = append(regions, r)
 			continue
 		}
 
-		children, err := e.open(ctx, r)
+		children, err := e.splitDirectory(ctx, r)
 		if err != nil {
 			return nil, err
 		}
@@ -188,8 +188,8 @@ func (e *estimator) sampleAll(ctx context.Context, regions []region) error {
 	return nil
 }
 
-// open divides a directory into regions.
-func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
+// splitDirectory divides a directory into regions.
+func (e *estimator) splitDirectory(ctx context.Context, parent region) ([]region, error) {
 	s := &scan{api: e, prefix: parent.directory, partsLeft: e.maxDirectoryParts, pageSize: 1}
 	if err := s.explore(ctx, s.prefix, prefixEnd(s.prefix)); err != nil {
 		return nil, err
@@ -251,7 +251,7 @@ func (e *estimator) newRegion(ctx context.Context, directory string, p part) (re
 		relativeKey := strings.TrimPrefix(string(kv.Key), r.directory)
 		hasDirectories = hasDirectories || strings.Contains(relativeKey, "/")
 	}
-	r.canOpen = hasDirectories && !p.leaf
+	r.canSplit = hasDirectories && !p.leaf
 	return r, nil
 }
 

@@ -23,7 +23,7 @@ type Finder struct {
 }
 
 // Root returns the prefix of a Kubernetes API server. If no such prefix is found, Root instead returns the
-// number of keys, as counted by Keys.
+// number of keys, as counted by CountKeys.
 func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -60,14 +60,14 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 	return "", keys, nil
 }
 
-// Keys counts all keys except those that the API server and the remediator use for bookkeeping.
-func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
+// CountKeys counts all keys except those that the API server and the remediator use for bookkeeping.
+func (f *Finder) CountKeys(ctx context.Context, api API) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.count(ctx, api)
 }
 
-// count implements Keys. The caller must hold f.mu.
+// count implements CountKeys. The caller must hold f.mu.
 func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	s := &scan{api: api, partsLeft: maxParts - len(f.parts), pageSize: 1, totalOnly: true}
 	if len(f.parts) == 0 {

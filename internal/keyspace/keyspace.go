@@ -51,8 +51,8 @@ type Group struct {
 type Result struct {
 	Keys        int64   // total number of keys under the prefix
 	Groups      []Group // the largest groups, in descending order
-	Leaf        int64   // keys directly under the prefix
-	Other       int64   // keys that are in neither Groups nor Leaf
+	LeafKeys    int64   // keys directly under the prefix
+	OtherKeys   int64   // keys that are in neither Groups nor LeafKeys
 	TotalGroups int     // number of groups, including those not in Groups
 
 	Requests    int
@@ -132,7 +132,7 @@ func (s *scan) result(maxGroups int) Result {
 	for _, p := range s.parts {
 		r.Keys += p.keys
 		if p.leaf {
-			r.Leaf += p.keys
+			r.LeafKeys += p.keys
 		} else {
 			groups[p.group] += p.keys
 		}
@@ -148,9 +148,9 @@ func (s *scan) result(maxGroups int) Result {
 	r.TotalGroups = len(r.Groups)
 	r.Groups = r.Groups[:min(len(r.Groups), maxGroups)]
 
-	r.Other = r.Keys - r.Leaf
+	r.OtherKeys = r.Keys - r.LeafKeys
 	for _, g := range r.Groups {
-		r.Other -= g.Keys
+		r.OtherKeys -= g.Keys
 	}
 	return r
 }

@@ -91,17 +91,17 @@ func scanAndCheck(t *testing.T, c *Counter, s *store) Result {
 	}
 
 	counts := map[string]int64{}
-	sum := r.Leaf + r.Other
-	if r.Leaf > 0 {
-		counts["__leaf__"] = r.Leaf
+	sum := r.LeafKeys + r.OtherKeys
+	if r.LeafKeys > 0 {
+		counts["__leaf__"] = r.LeafKeys
 	}
 	for _, g := range r.Groups {
 		counts[string(g.Name)] = g.Keys
 		sum += g.Keys
 	}
 
-	if want := s.counts(c.prefix); !maps.Equal(counts, want) || r.Other != 0 || sum != r.Keys {
-		t.Errorf("got %d keys, %d of them ungrouped, and groups %v; want groups %v", r.Keys, r.Other, counts, want)
+	if want := s.counts(c.prefix); !maps.Equal(counts, want) || r.OtherKeys != 0 || sum != r.Keys {
+		t.Errorf("got %d keys, %d of them ungrouped, and groups %v; want groups %v", r.Keys, r.OtherKeys, counts, want)
 	}
 	return r
 }
@@ -248,9 +248,9 @@ func TestPartsAreLimited(t *testing.T) {
 	c := New("/p/", maxGroups)
 	for range 3 {
 		r, err := c.Scan(t.Context(), s)
-		if err != nil || r.Keys != int64(len(s.keys)) || r.Other != r.Keys-maxGroups || r.TotalGroups != maxParts {
+		if err != nil || r.Keys != int64(len(s.keys)) || r.OtherKeys != r.Keys-maxGroups || r.TotalGroups != maxParts {
 			t.Fatalf("got %d keys, %d others, and %d groups (%v), want %d, %d, and %d",
-				r.Keys, r.Other, r.TotalGroups, err, len(s.keys), len(s.keys)-maxGroups, maxParts)
+				r.Keys, r.OtherKeys, r.TotalGroups, err, len(s.keys), len(s.keys)-maxGroups, maxParts)
 		}
 	}
 }

@@ -38,9 +38,9 @@ type Estimate struct {
 	Objects []Object // the largest objects that were read, in descending order
 
 	Effort Effort // the effort that produced this estimate
-	// Unexplained is the number of bytes in use that live keys do not account for. It is 0 if page
+	// UnexplainedBytes is the number of bytes in use that live keys do not account for. It is 0 if page
 	// overhead could explain the difference. Only EstimateDatabase sets it.
-	Unexplained int64
+	UnexplainedBytes int64
 }
 
 // unexplainedBytes returns the bytes in use that live keys do not account for. It returns 0 if the
@@ -91,8 +91,8 @@ func (u Usage) Name() string {
 	}
 }
 
-// Largest runs EstimateDatabase with Thorough effort and returns the largest group.
-func Largest(ctx context.Context, api API, inUse int64) (Usage, error) {
+// LargestGroup runs EstimateDatabase with Thorough effort and returns the largest group.
+func LargestGroup(ctx context.Context, api API, inUse int64) (Usage, error) {
 	estimate, err := EstimateDatabase(ctx, api, inUse, Thorough)
 	if err != nil || len(estimate.Groups) == 0 {
 		return Usage{}, err
@@ -132,7 +132,7 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 	if estimate.Effort > Quick {
 		overhead = maxOverhead
 	}
-	estimate.Unexplained = estimate.unexplainedBytes(inUse, overhead)
+	estimate.UnexplainedBytes = estimate.unexplainedBytes(inUse, overhead)
 
 	// Cap a sampled estimate at the size in use. A complete estimate may legitimately be higher because the
 	// size in use lags behind the latest writes.

@@ -108,7 +108,7 @@ func TestLargest(t *testing.T) {
 			size := put(test.largest)
 			share := size / (size + put(test.others))
 
-			got, err := Largest(t.Context(), s, 0)
+			got, err := LargestGroup(t.Context(), s, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -140,7 +140,7 @@ func TestLargest(t *testing.T) {
 }
 
 func TestLargestWithoutKeys(t *testing.T) {
-	if got, err := Largest(t.Context(), newStore(), 0); err != nil || got != (Usage{}) {
+	if got, err := LargestGroup(t.Context(), newStore(), 0); err != nil || got != (Usage{}) {
 		t.Errorf("got %v, %v; want an empty result", got, err)
 	}
 }

@@ -36,7 +36,7 @@ type Event struct {
 	Reason         string
 	Component      string // the component that reported the event
 	InvolvedObject Object
-	Changed        time.Time // the latest timestamp in the event; zero if there is none
+	LastTimestamp  time.Time // the latest timestamp in the event; zero if there is none
 }
 
 // Object identifies the object that an event is about.
@@ -85,7 +85,7 @@ func DecodeEvent(value []byte) (event Event, err error) {
 			Namespace: stored.InvolvedObject.Namespace,
 			Name:      stored.InvolvedObject.Name,
 		},
-		Changed: lastChange(stored),
+		LastTimestamp: lastChange(stored),
 	}, nil
 }
 

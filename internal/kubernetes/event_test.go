@@ -30,7 +30,7 @@ func sampleEvent() kubernetes.Event {
 		Reason:         "BackOff",
 		Component:      "kubelet",
 		InvolvedObject: kubernetes.Object{Kind: "Pod", Namespace: "shop", Name: "web-0"},
-		Changed:        last,
+		LastTimestamp:  last,
 	}
 }
 
@@ -104,7 +104,7 @@ func TestDecodeEvent(t *testing.T) {
 		},
 		"newer recorder": {
 			value: newer,
-			want:  kubernetes.Event{Namespace: "shop", Name: "n", Component: "default-scheduler", Changed: last},
+			want:  kubernetes.Event{Namespace: "shop", Name: "n", Component: "default-scheduler", LastTimestamp: last},
 		},
 		"implausible times": {
 			value: encode(t, "v1", "Event", implausible),

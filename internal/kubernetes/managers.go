@@ -54,16 +54,16 @@ func ownerOfChanges(before, after *object) Write {
 
 	switch {
 	case len(owners) == 0 && lostFields(before, after):
-		return Write{Unknown: RemovedFields}
+		return Write{UnknownReason: RemovedFields}
 	case len(owners) == 0:
-		return Write{Unknown: Undecided}
+		return Write{UnknownReason: Undecided}
 	}
 
 	// If the owner made the write, its entry has the latest time. Otherwise, an admission webhook may have
 	// changed the value during another manager's request, which managedFields does not record.
 	for _, entry := range after.ManagedFields {
 		if owners[0].Time.Before(entry.Time) {
-			return Write{Unknown: Undecided}
+			return Write{UnknownReason: Undecided}
 		}
 	}
 	return onlyManager(owners)
@@ -75,7 +75,7 @@ func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 	w := Write{Writer: entries[0].Manager, Subresource: entries[0].Subresource}
 	for _, entry := range entries {
 		if entry.Manager != w.Writer || entry.Manager == "" {
-			return Write{Unknown: Undecided}
+			return Write{UnknownReason: Undecided}
 		}
 		if entry.Subresource != w.Subresource {
 			w.Subresource = ""

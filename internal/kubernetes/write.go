@@ -44,40 +44,40 @@ type Change struct {
 type Write struct {
 	// Writer is a field manager, the holder that renewed a Lease, or the reporter of an Event.
 	// Clients choose these names themselves.
-	Writer      string
-	Unknown     UnknownReason // empty if there is a Writer
-	Subresource string        // the subresource that was written, such as status
-	Unchanged   bool          // whether nothing changed except timestamps and managed fields
+	Writer        string
+	UnknownReason UnknownReason // empty if there is a Writer
+	Subresource   string        // the subresource that was written, such as status
+	Unchanged     bool          // whether nothing changed except timestamps and managed fields
 }
 
-// Attribute determines who made a change by comparing the value with the previous value.
-func Attribute(change Change) (w Write) {
+// AttributeWrite determines who made a change by comparing the value with the previous value.
+func AttributeWrite(change Change) (w Write) {
 	defer func() { // the generated decoders may panic
 		if recover() != nil {
-			w = Write{Unknown: Unrecognized}
+			w = Write{UnknownReason: Unrecognized}
 		}
 	}()
 
 	if change.Deleted {
-		return Write{Unknown: Deleted}
+		return Write{UnknownReason: Deleted}
 	}
 	if IsEncrypted(change.Value) || IsEncrypted(change.Previous) {
-		return Write{Unknown: Encrypted}
+		return Write{UnknownReason: Encrypted}
 	}
 
 	after, err := decodeObject(change.Value)
 	switch {
 	case err != nil:
-		return Write{Unknown: Unrecognized}
+		return Write{UnknownReason: Unrecognized}
 	case change.Created:
 		return writerOf(&object{protobuf: true}, after) // compare with an empty object
 	case change.Previous == nil:
-		return Write{Unknown: Compacted}
+		return Write{UnknownReason: Compacted}
 	}
 
 	before, err := decodeObject(change.Previous)
 	if err != nil {
-		return Write{Unknown: Unrecognized}
+		return Write{UnknownReason: Unrecognized}
 	}
 
 	w = writerOf(before, after)
@@ -89,7 +89,7 @@ func Attribute(change Change) (w Write) {
 // writerOf determines who turned one version of an object into the next.
 func writerOf(before, after *object) Write {
 	if !before.DeletionTimestamp.Equal(after.DeletionTimestamp) {
-		return Write{Unknown: Deleted}
+		return Write{UnknownReason: Deleted}
 	}
 
 	// A Lease's holder and an Event's reporter are more specific than the field manager because they
@@ -104,9 +104,9 @@ func writerOf(before, after *object) Write {
 
 	switch {
 	case isBinding(before, after):
-		return Write{Unknown: Binding, Subresource: "binding"}
+		return Write{UnknownReason: Binding, Subresource: "binding"}
 	case len(before.ManagedFields)+len(after.ManagedFields) == 0:
-		return Write{Unknown: NoManagedFields}
+		return Write{UnknownReason: NoManagedFields}
 	default:
 		return ownerOfChanges(before, after)
 	}

@@ -107,37 +107,37 @@ func TestUpdates(t *testing.T) {
 				p.Labels["sync"] = "2"
 				p.Spec.Hostname = "b"
 			},
-			want: kubernetes.Write{Unknown: kubernetes.Undecided},
+			want: kubernetes.Write{UnknownReason: kubernetes.Undecided},
 		},
 		"webhook changes a field of an old manager": {
 			change: func(p *corev1.Pod) { p.Labels["chart"] = "2" },
-			want:   kubernetes.Write{Unknown: kubernetes.Undecided},
+			want:   kubernetes.Write{UnknownReason: kubernetes.Undecided},
 		},
 		"field without an owner": {
 			change: func(p *corev1.Pod) { p.Labels["new"] = "1" },
-			want:   kubernetes.Write{Unknown: kubernetes.Undecided},
+			want:   kubernetes.Write{UnknownReason: kubernetes.Undecided},
 		},
 		"removed field": {
 			change: func(p *corev1.Pod) {
 				p.Spec.Hostname = ""
 				p.ManagedFields[3] = managedEntry("zones", 5, `{"f:metadata":{"f:labels":{}}}`)
 			},
-			want: kubernetes.Write{Unknown: kubernetes.RemovedFields},
+			want: kubernetes.Write{UnknownReason: kubernetes.RemovedFields},
 		},
 		"binding": {
 			change: func(p *corev1.Pod) { p.Spec.NodeName = "worker-1" },
-			want:   kubernetes.Write{Unknown: kubernetes.Binding, Subresource: "binding"},
+			want:   kubernetes.Write{UnknownReason: kubernetes.Binding, Subresource: "binding"},
 		},
 		"graceful deletion": {
 			change: func(p *corev1.Pod) { p.DeletionTimestamp = at(35) },
-			want:   kubernetes.Write{Unknown: kubernetes.Deleted},
+			want:   kubernetes.Write{UnknownReason: kubernetes.Deleted},
 		},
 	} {
 		for format, encode := range podEncoders(t) {
 			pod := sharedPod()
 			test.change(pod)
 
-			got := kubernetes.Attribute(kubernetes.Change{Previous: encode(sharedPod()), Value: encode(pod)})
+			got := kubernetes.AttributeWrite(kubernetes.Change{Previous: encode(sharedPod()), Value: encode(pod)})
 			if got != test.want {
 				t.Errorf("%s, %s: got %+v, want %+v", name, format, got, test.want)
 			}
@@ -164,7 +164,7 @@ func TestOtherChanges(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		change kubernetes.Change
-		want   string // the Writer, or the Unknown reason if there is no writer
+		want   string // the Writer, or the UnknownReason if there is no writer
 	}{
 		"created": {
 			change: kubernetes.Change{Value: pod(first), Created: true},
@@ -227,7 +227,7 @@ func TestOtherChanges(t *testing.T) {
 			want:   "unrecognized value",
 		},
 	} {
-		if w := kubernetes.Attribute(test.change); w.Writer+string(w.Unknown) != test.want {
+		if w := kubernetes.AttributeWrite(test.change); w.Writer+string(w.UnknownReason) != test.want {
 			t.Errorf("%s: got %+v, want %s", name, w, test.want)
 		}
 	}

@@ -12,17 +12,17 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// Limit grants turns in the order in which they were requested. A nil Limit grants every turn immediately.
-type Limit struct {
+// Limiter grants turns in the order in which they were requested. A nil Limiter grants every turn immediately.
+type Limiter struct {
 	slots *semaphore.Weighted
 }
 
-// New returns a Limit that allows n concurrent turns.
-func New(n int) *Limit { return &Limit{slots: semaphore.NewWeighted(int64(n))} }
+// New returns a Limiter that allows n concurrent turns.
+func New(n int) *Limiter { return &Limiter{slots: semaphore.NewWeighted(int64(n))} }
 
 // Wait blocks until a turn is available. The turn expires after d unless it is extended. If ctx is done
 // first, Wait returns ctx.Err().
-func (l *Limit) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
+func (l *Limiter) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 	release := func() {}
 	if l != nil {
 		if err := l.slots.Acquire(ctx, 1); err != nil {
@@ -34,7 +34,7 @@ func (l *Limit) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 	return &Turn{release: release, expiry: time.AfterFunc(d, release)}, nil
 }
 
-// Turn holds a slot in a Limit. When a turn expires, its work continues, but the slot goes to the next
+// Turn holds a slot in a Limiter. When a turn expires, its work continues, but the slot goes to the next
 // caller.
 type Turn struct {
 	release func()

@@ -25,11 +25,11 @@ type Records struct {
 	Revision int64 // revision of the newest record
 	Usage    *Usage
 
-	compacted  int64 // revision of the last compaction; 0 if compacting is true
-	compacting bool
-	seed       maphash.Seed
-	written    map[uint64]struct{} // hashes of the keys written since the compaction
-	maxWritten int                 // maxTracked, except in tests
+	compactRevision int64 // revision of the last compaction; 0 if compacting is true
+	compacting      bool
+	seed            maphash.Seed
+	written         map[uint64]struct{} // hashes of the keys written since the compaction
+	maxWritten      int                 // maxTracked, except in tests
 }
 
 // NewRecords returns an empty Records. compacted is the revision of the last finished compaction, and
@@ -40,12 +40,12 @@ func NewRecords(compacted int64, compacting bool) *Records {
 	}
 
 	return &Records{
-		Usage:      New(),
-		compacted:  compacted,
-		compacting: compacting,
-		seed:       maphash.MakeSeed(),
-		written:    map[uint64]struct{}{},
-		maxWritten: maxTracked,
+		Usage:           New(),
+		compactRevision: compacted,
+		compacting:      compacting,
+		seed:            maphash.MakeSeed(),
+		written:         map[uint64]struct{}{},
+		maxWritten:      maxTracked,
 	}
 }
 
@@ -59,7 +59,7 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 
 	hash := maphash.Bytes(r.seed, kv.GetKey())
 	_, replaced := r.written[hash]
-	afterCompaction := revision > r.compacted // if so, the key may also have older records
+	afterCompaction := revision > r.compactRevision // if so, the key may also have older records
 
 	var keys int64 // change in the number of keys
 	switch {

@@ -185,8 +185,8 @@ func directoryOf(name string, depth int) string {
 	return name[:end]
 }
 
-// Since returns the change from old to u.
-func (u *Usage) Since(old *Usage) *Usage {
+// Sub returns the change from old to u.
+func (u *Usage) Sub(old *Usage) *Usage {
 	difference := New()
 	for name, sum := range u.directories {
 		difference.directories.add(name, *sum, 1)
@@ -269,7 +269,7 @@ func (u *Usage) Groups(prefix string, maxGroups int) (groups []Row, leaf, other 
 	return groups[:n], leaf, other
 }
 
-// DescribeChange summarizes a Usage returned by Since, as in "+1.2 GiB, 97% of it ephemeralreports in ci".
+// DescribeChange summarizes a Usage returned by Sub, as in "+1.2 GiB, 97% of it ephemeralreports in ci".
 func (u *Usage) DescribeChange() string {
 	total := u.Total().Bytes
 

@@ -65,16 +65,16 @@ func TestChange(t *testing.T) {
 	small.Add([]byte("/registry/secrets/shop/a"), nil, 600_000, 1, true)
 
 	for want, change := range map[string]*usage.Usage{
-		"+1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": large.Since(small),
-		"-1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": small.Since(large),
-		"+0 B": small.Since(small),
+		"+1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": large.Sub(small),
+		"-1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": small.Sub(large),
+		"+0 B": small.Sub(small),
 	} {
 		if got := change.DescribeChange(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 
-	for _, table := range small.Since(small).Tables(10) {
+	for _, table := range small.Sub(small).Tables(10) {
 		if len(table.Rows) > 0 {
 			t.Errorf("want no rows without a difference, got %+v", table)
 		}

@@ -29,9 +29,9 @@ type Table struct {
 type Row struct {
 	Name string `json:"name"`
 	Count
-	// Touches lists the resources and namespaces that a writer wrote to most often. It is set only in the
+	// TopTargets lists the resources and namespaces that a writer wrote to most often. It is set only in the
 	// writer table.
-	Touches []string `json:"touches,omitempty"`
+	TopTargets []string `json:"touches,omitempty"`
 }
 
 // Count holds the totals for a group of writes.

@@ -45,12 +45,12 @@ type tally struct {
 	total         Count
 	encrypted     int
 	tables        []*tableCounter
-	touches       map[touch]int // number of writes
+	touches       map[writerTarget]int // number of writes
 	notes         []string
 }
 
-// touch pairs a writer with something that it wrote to.
-type touch struct {
+// writerTarget pairs a writer with something that it wrote to.
+type writerTarget struct {
 	writer   string
 	resource string
 	target   string // resource, subresource, and namespace, such as "pods/status in default"
@@ -61,7 +61,7 @@ func newTally(revision int64) *tally {
 	return &tally{
 		started:      time.Now(),
 		nextRevision: revision + 1,
-		touches:      map[touch]int{},
+		touches:      map[writerTarget]int{},
 		tables: []*tableCounter{
 			byWriter:      newTableCounter("writer", mostWritesFirst),
 			byResource:    newTableCounter("resource", mostWritesFirst),
@@ -137,7 +137,7 @@ func (t *tally) add(batch etcd.WatchBatch) int {
 
 // addChange counts one put or delete. The caller must hold t.mu.
 func (t *tally) addChange(kv etcd.KeyValue) {
-	write := kubernetes.Attribute(kubernetes.Change{
+	write := kubernetes.AttributeWrite(kubernetes.Change{
 		Value:    kv.Value,
 		Previous: kv.Previous,
 		Created:  kv.Created,
@@ -148,7 +148,7 @@ func (t *tally) addChange(kv etcd.KeyValue) {
 	count := countOf(kv, write)
 
 	t.total.add(count)
-	if write.Unknown == kubernetes.Encrypted {
+	if write.UnknownReason == kubernetes.Encrypted {
 		t.encrypted++
 	}
 
@@ -189,13 +189,13 @@ func countOf(kv etcd.KeyValue, write kubernetes.Write) Count {
 
 // writerName returns the name under which a write appears in the writer table.
 func writerName(w kubernetes.Write, key kubernetes.Key) string {
-	switch w.Unknown {
+	switch w.UnknownReason {
 	case "":
 		return w.Writer
 	case kubernetes.Encrypted:
-		return fmt.Sprintf("(unknown: %s %s)", w.Unknown, key.Resource)
+		return fmt.Sprintf("(unknown: %s %s)", w.UnknownReason, key.Resource)
 	default:
-		return fmt.Sprintf("(unknown: %s)", w.Unknown)
+		return fmt.Sprintf("(unknown: %s)", w.UnknownReason)
 	}
 }
 
@@ -215,7 +215,7 @@ func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) 
 		target += " in " + key.Namespace
 	}
 
-	entry := touch{writer: truncate(writer), resource: truncate(key.Resource), target: truncate(target)}
+	entry := writerTarget{writer: truncate(writer), resource: truncate(key.Resource), target: truncate(target)}
 	_, known := t.touches[entry]
 	hasRoom := len(t.touches) < maxNames
 	if known || hasRoom {
@@ -292,7 +292,7 @@ func (t *tally) summary(maxRows int) Summary {
 
 	writers := s.Tables[byWriter].Rows
 	for i := range writers {
-		writers[i].Touches = t.topTargets(writers[i].Name)
+		writers[i].TopTargets = t.topTargets(writers[i].Name)
 	}
 	return s
 }

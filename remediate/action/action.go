@@ -33,17 +33,17 @@ const shortRetryDelay = 5 * time.Second
 
 // Refusals returns the guard names that actions use for their refusals. It is used to initialize metrics.
 func Refusals() []string {
-	return []string{remediate.RefusedPlan, refusedKeep, refusedOlderThan, refusedMaxKeys, refusedValues}
+	return []string{remediate.PlanGuardName, refusedKeep, refusedOlderThan, refusedMaxKeys, refusedValues}
 }
 
 // action implements remediate.Action for all policies.
 type action struct {
-	pruner    pruner
-	compacted map[uint64]int64 // the revision of each member's last finished compaction, by member ID
+	pruner                    pruner
+	compactedRevisionByMember map[uint64]int64 // the revision of each member's last finished compaction, by member ID
 }
 
 // New returns the Action for a single run. The run's policy determines what it plans.
-func New() remediate.Action { return &action{compacted: map[uint64]int64{}} }
+func New() remediate.Action { return &action{compactedRevisionByMember: map[uint64]int64{}} }
 
 func (a *action) Plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	switch c.Policy.Action {
@@ -71,7 +71,7 @@ func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remed
 	// Defragmentation takes one step per member, and pruning takes one step per batch. All other phases take a
 	// single step.
 	multiStep := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
-	if !multiStep && c.Run.Did(phase, phase.Action, 0) {
+	if !multiStep && c.Run.HasCompletedStep(phase, phase.Action, 0) {
 		return nil, nil
 	}
 	if needed, err := a.isNeeded(ctx, c, phase.If); err != nil || !needed {
@@ -125,14 +125,14 @@ func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remed
 // refuse returns a refusal with the given guard name. retryAfter is how long to wait before trying again, or 0
 // if the refusal is not expected to clear on its own.
 func refuse(guard string, retryAfter time.Duration, format string, args ...any) error {
-	return &remediate.Blocked{Guard: guard, Reason: fmt.Sprintf(format, args...), After: retryAfter}
+	return &remediate.Blocked{Guard: guard, Reason: fmt.Sprintf(format, args...), RetryAfter: retryAfter}
 }
 
 // memberForReads returns the member to use for requests that any voter can serve.
 func memberForReads(c *remediate.RunContext) (etcd.MemberState, error) {
 	m, ok := c.Observation.MemberForReads()
 	if !ok {
-		return m, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
+		return m, refuse(remediate.PlanGuardName, shortRetryDelay, "no voter can serve a linearizable read")
 	}
 	return m, nil
 }
@@ -140,7 +140,7 @@ func memberForReads(c *remediate.RunContext) (etcd.MemberState, error) {
 // describeSizes returns a description of the quota and each database's measured size.
 func describeSizes(o *etcd.Observation) string {
 	var sizes []string
-	for _, m := range o.Reachable() {
+	for _, m := range o.ReachableMembers() {
 		sizes = append(sizes, fmt.Sprintf("%s has %s (%s in use)",
 			m.DisplayName(), display.Size(m.Status.DBSize), display.Size(m.Status.DBInUse)))
 	}

@@ -32,7 +32,7 @@ const (
 
 // fakeCluster is an in-memory cluster with the members m1 (the leader), m2, and m3. Each member starts with a
 // 100 MiB database, all of it in use. Once the cluster has keys, the sizes reflect writes, deletes,
-// compactions, and defragmentations. Besides Live, it implements the History, Reservation, and State
+// compactions, and defragmentations. Besides ClusterClient, it implements the History, Reservation, and State
 // interfaces.
 type fakeCluster struct {
 	mu         sync.Mutex
@@ -85,11 +85,11 @@ func (f *fakeCluster) addMember(id uint64) *etcd.MemberState {
 	f.members = append(f.members, etcd.MemberState{
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
 		EndpointState: etcd.EndpointState{
-			Endpoint: etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)},
-			ReadTook: time.Duration(id), // members with lower IDs respond faster
-			Status:   etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib},
-			Quota:    1000 * mib,
-			List:     &etcd.MemberList{},
+			Endpoint:   etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)},
+			ReadTook:   time.Duration(id), // members with lower IDs respond faster
+			Status:     etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib},
+			Quota:      1000 * mib,
+			MemberList: &etcd.MemberList{},
 		},
 	})
 	return &f.members[len(f.members)-1]
@@ -154,11 +154,11 @@ func (f *fakeCluster) updateSizes() {
 
 func (f *fakeCluster) putEvent(namespace, name string, changed time.Time) {
 	value, err := kubernetestest.Event(kubernetes.Event{
-		Namespace: namespace,
-		Name:      name,
-		Reason:    "BackOff",
-		Component: "kubelet",
-		Changed:   changed,
+		Namespace:     namespace,
+		Name:          name,
+		Reason:        "BackOff",
+		Component:     "kubelet",
+		LastTimestamp: changed,
 	})
 	if err != nil {
 		panic(err)
@@ -366,14 +366,14 @@ func (f *fakeCluster) FirstSample() (time.Time, int64, bool) {
 	return f.samples[0].at, f.samples[0].revision, true
 }
 
-func (f *fakeCluster) Stable() (time.Time, string)      { return time.Time{}, "" }
-func (f *fakeCluster) Changed(*etcd.Observation) string { return "" }
-func (f *fakeCluster) ExpectLeader(to uint64)           { _ = f.call("expect m%d", to) }
-func (f *fakeCluster) Maintain(uint64) func()           { return func() {} }
-func (f *fakeCluster) Latest() *etcd.Observation        { return f.Observe(context.Background()) }
-func (f *fakeCluster) LastWritable() time.Time          { return f.writable }
-func (f *fakeCluster) LastActivity() time.Time          { return time.Time{} }
-func (f *fakeCluster) TermSince() time.Time             { return time.Time{} }
+func (f *fakeCluster) StableSince() (time.Time, string)        { return time.Time{}, "" }
+func (f *fakeCluster) DescribeChange(*etcd.Observation) string { return "" }
+func (f *fakeCluster) ExpectLeader(to uint64)                  { _ = f.call("expect m%d", to) }
+func (f *fakeCluster) BeginMaintenance(uint64) func()          { return func() {} }
+func (f *fakeCluster) Latest() *etcd.Observation               { return f.Observe(context.Background()) }
+func (f *fakeCluster) LastWritable() time.Time                 { return f.writable }
+func (f *fakeCluster) LastActivity() time.Time                 { return time.Time{} }
+func (f *fakeCluster) TermSince() time.Time                    { return time.Time{} }
 
 func (f *fakeCluster) Acquire(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
 	return true, nil
@@ -396,13 +396,13 @@ func (f *fakeCluster) PutRun(run *remediate.Run) error {
 
 func (f *fakeCluster) runContext(p config.Policy) *remediate.RunContext {
 	return &remediate.RunContext{
-		Name:     "prod",
-		Policy:   p,
-		Live:     f,
-		History:  f,
-		Now:      time.Now,
-		Progress: func(string, ...any) {},
-		Run:      &remediate.Run{ID: fmt.Sprint(len(f.runs)), Cluster: "prod"},
+		ClusterName:    "prod",
+		Policy:         p,
+		Client:         f,
+		History:        f,
+		Now:            time.Now,
+		ReportProgress: func(string, ...any) {},
+		Run:            &remediate.Run{ID: fmt.Sprint(len(f.runs)), Cluster: "prod"},
 	}
 }
 
@@ -410,7 +410,7 @@ func (f *fakeCluster) runContext(p config.Policy) *remediate.RunContext {
 func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remediate.Run {
 	t.Helper()
 
-	f := c.Live.(*fakeCluster)
+	f := c.Client.(*fakeCluster)
 	guards := slices.DeleteFunc(guard.All(guard.Options{}), func(g remediate.Guard) bool {
 		return !slices.Contains([]string{"corrupt", "quota", "store"}, g.Name)
 	})

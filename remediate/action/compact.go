@@ -67,7 +67,7 @@ func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, err
 	// A recovery that keeps no history compacts to the revision of its last wait step, which watchers have had
 	// time to receive. If that revision is ahead of the cluster, the cluster was restored and must not be
 	// compacted.
-	lastWait := c.Run.Last(remediate.StepWait)
+	lastWait := c.Run.LastSuccessfulStep(remediate.StepWait)
 	if lastWait == nil || lastWait.Revision > c.Observation.Revision() {
 		return 0, nil
 	}
@@ -106,7 +106,7 @@ func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.Membe
 		return m, 0, err
 	}
 
-	revision, err := c.Live.Compacted(ctx, m)
+	revision, err := c.Client.Compacted(ctx, m)
 	return m, max(revision, 1), err
 }
 
@@ -115,7 +115,7 @@ func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.Membe
 func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
 	// A compaction slows down every member, so mark all members as under maintenance until it finishes.
 	for _, m := range c.Observation.Members {
-		defer c.History.Maintain(m.ID)()
+		defer c.History.BeginMaintenance(m.ID)()
 	}
 
 	// Send the request to each voter twice. An etcd 3.6 member may report the freed pages only after its
@@ -129,7 +129,7 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 		if err := awaitCompaction(ctx, c, s, m); err != nil {
 			return err
 		}
-		a.compacted[m.ID] = s.Revision
+		a.compactedRevisionByMember[m.ID] = s.Revision
 	}
 
 	c.Observe(context.WithoutCancel(ctx))
@@ -170,7 +170,7 @@ func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, 
 		}
 	}
 
-	a.compacted[m.ID] = s.Revision
+	a.compactedRevisionByMember[m.ID] = s.Revision
 	return nil
 }
 
@@ -178,20 +178,20 @@ func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, 
 // minutes, so a request that times out is repeated as long as the member is responding and has not restarted.
 func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	for {
-		err := c.Live.Compact(ctx, m.URL, m.ID, s.Revision)
+		err := c.Client.Compact(ctx, m.URL, m.ID, s.Revision)
 		if !errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
 
 		c.Observe(ctx)
 		current, _ := c.Observation.Member(m.ID)
-		restarted := current.Process.Started.Sub(m.Process.Started) > time.Second // start times are imprecise
+		restarted := current.Process.StartTime.Sub(m.Process.StartTime) > time.Second // start times are imprecise
 		if !current.Up() || restarted {
 			return fmt.Errorf("%s stopped responding or restarted during the compaction: %w", m.DisplayName(), err)
 		}
 
-		c.Progress("%s is still compacting after %s", m.DisplayName(), display.Duration(c.Now().Sub(s.StartedAt)))
-		if err := c.StillAllowed(ctx, s); err != nil {
+		c.ReportProgress("%s is still compacting after %s", m.DisplayName(), display.Duration(c.Now().Sub(s.StartedAt)))
+		if err := c.CheckStillAllowed(ctx, s); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func defragSkipReason(m etcd.MemberState, limits config.Defrag) string {
 	switch {
 	case !m.Up():
 		return ""
-	case m.Reclaimable() == 0 || m.Reclaimable() < int64(limits.MinReclaimable):
+	case m.ReclaimableBytes() == 0 || m.ReclaimableBytes() < int64(limits.MinReclaimable):
 		return fmt.Sprintf("%s, not more than min_reclaimable %s (--min-reclaimable)",
 			describeReclaimable(m), limits.MinReclaimable)
 	case m.Fragmentation() < limits.MinFragmentation:
@@ -59,7 +59,7 @@ func describeReclaimable(m etcd.MemberState) string {
 	if !m.Up() {
 		return "the size of its database is unknown"
 	}
-	return fmt.Sprintf("%s of %s reclaimable", display.Size(m.Reclaimable()), display.Size(m.Status.DBSize))
+	return fmt.Sprintf("%s of %s reclaimable", display.Size(m.ReclaimableBytes()), display.Size(m.Status.DBSize))
 }
 
 // defragPhase returns a phase that defragments the members. The move_leader setting applies even during a
@@ -113,7 +113,7 @@ func (a *action) defragSteps(
 	// defragmenting the other members until the events have been deleted.
 	defragWasNotEnough := c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0
 	if defragWasNotEnough {
-		if helps, err := a.pruner.canHelp(ctx, c); err != nil || helps {
+		if helps, err := a.pruner.canFreeEnoughSpace(ctx, c); err != nil || helps {
 			return nil, err
 		}
 	}
@@ -145,7 +145,7 @@ func (a *action) memberDefragSteps(
 	// Make sure that the member has finished compacting. Another client may have started the compaction, or
 	// the member may have been down when this run compacted the cluster.
 	everCompacted := compacted > 1 // see compactedRevision
-	if everCompacted && a.compacted[m.ID] != compacted {
+	if everCompacted && a.compactedRevisionByMember[m.ID] != compacted {
 		steps = append(steps, finishCompactionStep(m, compacted))
 	}
 
@@ -160,7 +160,7 @@ func (a *action) memberDefragSteps(
 	}
 
 	defrag := remediate.MemberStep(remediate.StepDefrag, m, "%s", describeReclaimable(m))
-	defrag.Estimate = m.Reclaimable()
+	defrag.EstimatedReclaimBytes = m.ReclaimableBytes()
 	defrag.Revision = compacted
 	return append(steps, defrag), nil
 }
@@ -168,7 +168,7 @@ func (a *action) memberDefragSteps(
 // needsDefrag reports whether the phase still has to defragment a member.
 func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberState, compacted int64) bool {
 	planned := slices.Contains(phase.Members, etcd.FormatID(m.ID))
-	if !planned || c.Run.Did(phase, remediate.StepDefrag, m.ID) {
+	if !planned || c.Run.HasCompletedStep(phase, remediate.StepDefrag, m.ID) {
 		return false
 	}
 
@@ -216,7 +216,7 @@ func similarSize(size, other int64) bool { return max(size-other, other-size) <=
 // none or if it is out of date because the cluster has since been compacted or the database has changed size.
 func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *remediate.Step {
 	for _, s := range slices.Backward(c.AlarmSteps()) {
-		if s.Action != remediate.StepDefrag || s.MemberID != etcd.FormatID(m.ID) || !s.Done() {
+		if s.Action != remediate.StepDefrag || s.MemberID != etcd.FormatID(m.ID) || !s.Succeeded() {
 			continue
 		}
 
@@ -234,13 +234,13 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
 	})
 	if alreadyTransferred {
-		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred leadership",
+		return nil, refuse(remediate.PlanGuardName, 0, "%s became the leader again after it had transferred leadership",
 			leader.DisplayName())
 	}
 
 	target, ok := c.Observation.MemberForReads()
 	if !ok || target.ID == leader.ID {
-		return nil, refuse(remediate.RefusedPlan, shortRetryDelay,
+		return nil, refuse(remediate.PlanGuardName, shortRetryDelay,
 			"no other voter is healthy, so %s cannot transfer leadership",
 			leader.DisplayName())
 	}
@@ -257,9 +257,9 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	leader, _ := remediate.Target(c.Observation, s)
 	target := s.Detail.(uint64)
 
-	defer c.History.Maintain(leader.ID)()
+	defer c.History.BeginMaintenance(leader.ID)()
 	c.History.ExpectLeader(target)
-	if err := c.Live.MoveLeader(context.WithoutCancel(ctx), leader.URL, leader.ID, target); err != nil {
+	if err := c.Client.MoveLeader(context.WithoutCancel(ctx), leader.URL, leader.ID, target); err != nil {
 		return err
 	}
 
@@ -277,7 +277,7 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 // defragment defragments a member, waits until it is healthy again, and checks the result.
 func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Observation, s)
-	defer c.History.Maintain(m.ID)()
+	defer c.History.BeginMaintenance(m.ID)()
 
 	if err := requestDefrag(ctx, c, m); err != nil {
 		return err
@@ -298,8 +298,8 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	s.AfterBytes = m.Status.DBSize
 
 	// A small gain alone is not a failure, because new writes may have used the free pages.
-	barelyShrank := s.BeforeBytes-s.AfterBytes < s.Estimate/10
-	stillFragmented := m.Reclaimable() >= s.Estimate/2
+	barelyShrank := s.BeforeBytes-s.AfterBytes < s.EstimatedReclaimBytes/10
+	stillFragmented := m.ReclaimableBytes() >= s.EstimatedReclaimBytes/2
 	hadNoEffect := barelyShrank && stillFragmented
 	if hadNoEffect && c.Policy.Action == config.ActionDefrag {
 		return fmt.Errorf("the defragmentation of %s had no effect: still %s", s.Member, describeReclaimable(m))
@@ -317,7 +317,7 @@ func requestDefrag(ctx context.Context, c *remediate.RunContext, m etcd.MemberSt
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 
-	err := c.Live.Defragment(ctx, m.URL, m.ID)
+	err := c.Client.Defragment(ctx, m.URL, m.ID)
 	if err == nil {
 		return nil
 	}

@@ -43,8 +43,8 @@ func TestDefrag(t *testing.T) {
 			"move_leader http://m1 m2",
 			"defragment http://m1",
 		)
-		if run.Reclaimed() != 2300*mib || run.Estimated() != 2300*mib {
-			t.Errorf("reclaimed %d of %d bytes, want 2300 MiB for both", run.Reclaimed(), run.Estimated())
+		if run.Reclaimed() != 2300*mib || run.EstimatedReclaimBytes() != 2300*mib {
+			t.Errorf("reclaimed %d of %d bytes, want 2300 MiB for both", run.Reclaimed(), run.EstimatedReclaimBytes())
 		}
 		const want = "600 MiB of 1000 MiB reclaimable"
 		if got := run.Steps[0].Reason; got != want {
@@ -129,7 +129,7 @@ func TestDefragLeader(t *testing.T) {
 		},
 		"no member list": {
 			edit: func(f *fakeCluster) {
-				f.editObservation = func(o *etcd.Observation) { *o = etcd.Observation{ListErr: errTest} }
+				f.editObservation = func(o *etcd.Observation) { *o = etcd.Observation{MemberListErr: errTest} }
 			},
 			policy:  policy(config.ActionDefrag),
 			outcome: remediate.Refused,
@@ -229,7 +229,7 @@ func TestDefragInterrupted(t *testing.T) {
 		run := execute(ctx, t, f.runContext(policy(config.ActionDefrag)))
 		wantOutcome(t, run, remediate.Interrupted, "")
 		wantCalls(t, f, "defragment http://m2")
-		if !run.Steps[0].Done() || run.Steps[0].AfterBytes != 400*mib {
+		if !run.Steps[0].Succeeded() || run.Steps[0].AfterBytes != 400*mib {
 			t.Errorf("the step was not completed: %+v", run.Steps[0])
 		}
 	})

@@ -63,12 +63,12 @@ func disarm(ctx context.Context, c *remediate.RunContext, s *remediate.Step) err
 	ctx = context.WithoutCancel(ctx)
 
 	for _, id := range s.Detail.([]uint64) {
-		if err := c.Live.Disarm(ctx, s.URL, id); err != nil {
+		if err := c.Client.Disarm(ctx, s.URL, id); err != nil {
 			return err
 		}
 	}
 
-	if err := c.Live.TryWrite(ctx, s.URL); err != nil {
+	if err := c.Client.TryWrite(ctx, s.URL); err != nil {
 		return fmt.Errorf("the alarm was disarmed, but a write failed: %w", err)
 	}
 	return nil

@@ -98,8 +98,8 @@ func TestRecoverInVain(t *testing.T) {
 		f.calls = nil
 		run := f.run(t, p)
 		wantCalls(t, f)
-		if run.StalledAt != remediate.Fingerprint(f.Latest()) {
-			t.Errorf("got StalledAt = %q, want the cluster's current fingerprint", run.StalledAt)
+		if run.StalledFingerprint != remediate.Fingerprint(f.Latest()) {
+			t.Errorf("got StalledAt = %q, want the cluster's current fingerprint", run.StalledFingerprint)
 		}
 
 		// A lease expires and its key is deleted. Defragmenting one follower shows that too little space was
@@ -205,7 +205,7 @@ func TestSlowWatchers(t *testing.T) {
 			}
 
 			run := f.run(t, withoutPrune())
-			if waited := run.Last(remediate.StepCompact).StartedAt.Sub(start); waited != test.want {
+			if waited := run.LastSuccessfulStep(remediate.StepCompact).StartedAt.Sub(start); waited != test.want {
 				t.Errorf("%s: waited %s, want %s", name, waited, test.want)
 			}
 

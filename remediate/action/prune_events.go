@@ -48,8 +48,8 @@ type pruner struct {
 
 	startRevision int64 // the newest revision when the run began
 
-	cannotHelp bool               // deleting events cannot end the alarm
-	refusal    *remediate.Blocked // names the setting, if any, that caused cannotHelp
+	cannotFreeEnoughSpace bool               // deleting events cannot end the alarm
+	refusal               *remediate.Blocked // names the setting, if any, that caused cannotFreeEnoughSpace
 }
 
 // position records how far the selected events have been read.
@@ -103,7 +103,7 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	if err != nil {
 		return phase, "", err
 	}
-	api := c.Keys(m.URL)
+	api := c.KeyReader(m.URL)
 
 	prefix, err := events.FindPrefix(ctx, api, c.Policy)
 	if err != nil {
@@ -142,7 +142,7 @@ func checkPruneThresholds(
 	}
 
 	cursor := events.NewCursor(prefix, 0)
-	size, err := cursor.Bytes(ctx, api)
+	size, err := cursor.EstimateRemainingBytes(ctx, api)
 	if err != nil {
 		return "", err
 	}
@@ -221,10 +221,10 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 	return filter, nil
 }
 
-// canHelp reports whether deleting events can shrink a full database (remediate.IfEventsHelp). During a
+// canFreeEnoughSpace reports whether deleting events can shrink a full database (remediate.IfEventsHelp). During a
 // NOSPACE alarm, the deletion must free enough space to end the alarm, and the first call also selects the
 // events to delete.
-func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, error) {
+func (p *pruner) canFreeEnoughSpace(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
 	if !planned {
 		return false, nil
@@ -238,13 +238,13 @@ func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, er
 		return len(steps) > 0, err
 	}
 
-	if p.position == nil && !p.cannotHelp {
+	if p.position == nil && !p.cannotFreeEnoughSpace {
 		if err := p.selectOldest(ctx, c, phase); err != nil {
 			return false, refuseIfCompacted(err)
 		}
-		p.cannotHelp = p.position == nil
+		p.cannotFreeEnoughSpace = p.position == nil
 	}
-	return !p.cannotHelp, nil
+	return !p.cannotFreeEnoughSpace, nil
 }
 
 // selectOldest selects as many of the oldest events as a recovery needs to delete, or none if deleting events
@@ -264,12 +264,12 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	// Never delete events before a compaction has been tried. The run may have skipped the compaction because
 	// the cluster did not look full at the time.
 	if compacted < p.startRevision {
-		return refuse(remediate.RefusedPlan, 0,
+		return refuse(remediate.PlanGuardName, 0,
 			"revision %d was not compacted, so deleting events may be unnecessary; the recovery has to start again",
 			p.startRevision)
 	}
 
-	api := c.Keys(m.URL)
+	api := c.KeyReader(m.URL)
 	survey, err := surveyKeys(ctx, c, api, phase, compacted, size)
 	if err != nil || survey == nil {
 		return err
@@ -399,7 +399,7 @@ func addKeys(
 				class, _ := filter.Classify(kv)
 				survey.Add(kv, class)
 			}
-			c.Progress("checking whether deleting events can end the alarm: %d keys read", survey.Keys)
+			c.ReportProgress("checking whether deleting events can end the alarm: %d keys read", survey.Keys)
 		}
 	}
 	return nil
@@ -429,7 +429,7 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 
 	tolerated := max(before/20, 10)
 	if deleted := before - now; deleted > tolerated {
-		return refuse(remediate.RefusedPlan, 0,
+		return refuse(remediate.PlanGuardName, 0,
 			"%d keys other than events were deleted after the compaction, so deleting events may be unnecessary; "+
 				"the recovery has to start again",
 			deleted)
@@ -440,7 +440,7 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 // refuseIfCompacted turns etcd.ErrCompacted into a refusal and returns other errors unchanged.
 func refuseIfCompacted(err error) error {
 	if errors.Is(err, etcd.ErrCompacted) {
-		return refuse(remediate.RefusedPlan, 0,
+		return refuse(remediate.PlanGuardName, 0,
 			"etcd or another client has compacted the cluster, so the sizes are out of date; the recovery has to start again")
 	}
 	return err
@@ -453,7 +453,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 		return nil, err
 	}
 
-	// During a NOSPACE alarm, canHelp has already selected the events. Otherwise, select all events that are
+	// During a NOSPACE alarm, canFreeEnoughSpace has already selected the events. Otherwise, select all events that are
 	// old enough.
 	if p.position == nil {
 		p.position = &position{
@@ -465,7 +465,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 
 	hasFreshBatch := p.batch != nil && c.Now().Sub(p.batch.readAt) <= maxBatchAge
 	if !hasFreshBatch {
-		if p.batch, err = readBatch(ctx, c, c.Keys(m.URL), phase, *p.position); err != nil {
+		if p.batch, err = readBatch(ctx, c, c.KeyReader(m.URL), phase, *p.position); err != nil {
 			return nil, refuseIfCompacted(err)
 		}
 
@@ -485,7 +485,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 // explainEmpty returns a refusal if the batch is empty because the events' age or content is unknown. It
 // returns nil if the run has already deleted events or if there are none to delete.
 func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) error {
-	if c.Run.Last(remediate.StepPrune) != nil {
+	if c.Run.LastSuccessfulStep(remediate.StepPrune) != nil {
 		return nil
 	}
 
@@ -576,7 +576,7 @@ func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	if class == events.NotEvent {
 		b.notEventExample = cmp.Or(b.notEventExample, string(kv.Key))
 	}
-	if class == events.TooYoung && event.Changed.IsZero() {
+	if class == events.TooYoung && event.LastTimestamp.IsZero() {
 		b.hasUndated = true
 	}
 	if class != events.Deletable {
@@ -617,7 +617,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 	s.Keys = 0
 	total := len(b.keys)
 	for len(b.keys) > 0 {
-		if err := c.StillAllowed(ctx, s); err != nil {
+		if err := c.CheckStillAllowed(ctx, s); err != nil {
 			return err
 		}
 
@@ -634,7 +634,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 
 		p.lastKey = string(keys[len(keys)-1].Key)
 		b.keys = b.keys[len(keys):]
-		c.Progress("prune_events: %d of %d keys processed", total-len(b.keys), total)
+		c.ReportProgress("prune_events: %d of %d keys processed", total-len(b.keys), total)
 
 		if paced {
 			if err := timeutil.Sleep(ctx, pauseAfterTxn(len(keys), perSecond, time.Since(start))); err != nil {
@@ -657,7 +657,7 @@ func pauseAfterTxn(keys, keysPerSecond int, took time.Duration) time.Duration {
 
 // deleteKeys sends one transaction and adds its result to the step.
 func deleteKeys(ctx context.Context, c *remediate.RunContext, s *remediate.Step, keys []etcd.KeyValue) error {
-	deleted, revision, err := c.Live.Delete(context.WithoutCancel(ctx), s.URL, keys)
+	deleted, revision, err := c.Client.Delete(context.WithoutCancel(ctx), s.URL, keys)
 
 	s.Revision = max(s.Revision, revision)
 	for _, ok := range deleted {

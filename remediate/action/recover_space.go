@@ -130,19 +130,19 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	}
 
 	// All other conditions require a full database, so the database sizes must be known.
-	allReachable := len(c.Observation.Reachable()) >= len(c.Observation.Members)
+	allReachable := len(c.Observation.ReachableMembers()) >= len(c.Observation.Members)
 	switch {
 	case !c.Outage && !allReachable:
-		return false, refuse(remediate.RefusedPlan, shortRetryDelay, "not all members are reporting their database size")
+		return false, refuse(remediate.PlanGuardName, shortRetryDelay, "not all members are reporting their database size")
 	case isAnyDefragmenting(c):
-		return false, refuse(remediate.RefusedPlan, shortRetryDelay,
+		return false, refuse(remediate.PlanGuardName, shortRetryDelay,
 			"a member is being defragmented, so the size of its database is unknown")
 	case !isAnyFull(c):
 		return false, nil
 	case condition == remediate.IfPruned:
-		return c.Run.Last(remediate.StepPrune) != nil, nil
+		return c.Run.LastSuccessfulStep(remediate.StepPrune) != nil, nil
 	case condition == remediate.IfEventsHelp:
-		return a.pruner.canHelp(ctx, c)
+		return a.pruner.canFreeEnoughSpace(ctx, c)
 	default:
 		return true, nil
 	}
@@ -154,7 +154,7 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 func isFull(c *remediate.RunContext, bytes int64) bool {
 	quota := float64(c.Observation.LowestQuota())
 	if c.Outage {
-		return float64(bytes) >= remediate.DisarmBelow*quota
+		return float64(bytes) >= remediate.DisarmThresholdRatio*quota
 	}
 	return quota > 0 && float64(bytes) >= c.Policy.MinQuotaUsed*quota
 }
@@ -205,7 +205,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 		return nil // the quota guard will refuse to disarm and report which member is full
 	}
 
-	usage, err := keyspace.Largest(ctx, c.Keys(m.URL), size)
+	usage, err := keyspace.LargestGroup(ctx, c.KeyReader(m.URL), size)
 	contents := usage.String()
 	if err != nil {
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)
@@ -219,7 +219,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 
 	// If nothing was deleted and no history is left, another attempt cannot help until the cluster changes.
 	if c.Run.Pruned() == 0 && compacted >= c.Observation.Revision() {
-		c.Run.StalledAt = remediate.Fingerprint(c.Observation)
+		c.Run.StalledFingerprint = remediate.Fingerprint(c.Observation)
 	}
 
 	sentences := []string{problem, describePruning(c, usage), describeNextStep(c, usage)}
@@ -232,20 +232,20 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 
 // allBelowQuota reports whether every reachable member's database is smaller than the lowest quota.
 func allBelowQuota(o *etcd.Observation) bool {
-	return !slices.ContainsFunc(o.Reachable(), func(m etcd.MemberState) bool { return m.Status.DBSize >= o.LowestQuota() })
+	return !slices.ContainsFunc(o.ReachableMembers(), func(m etcd.MemberState) bool { return m.Status.DBSize >= o.LowestQuota() })
 }
 
 // describeLowestQuota formats the lowest quota. If the members' quotas differ, it also names the members with
 // the lowest quota.
 func describeLowestQuota(o *etcd.Observation) string {
 	var lowest []string
-	for _, m := range o.Reachable() {
+	for _, m := range o.ReachableMembers() {
 		if m.Quota == o.LowestQuota() {
 			lowest = append(lowest, m.DisplayName())
 		}
 	}
 
-	if len(lowest) == len(o.Reachable()) {
+	if len(lowest) == len(o.ReachableMembers()) {
 		return display.Size(o.LowestQuota())
 	}
 	return display.Size(o.LowestQuota()) + " on " + english.WordSeries(lowest, "and")

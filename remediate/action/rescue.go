@@ -50,7 +50,7 @@ func newRescueFile(c *remediate.RunContext, m etcd.MemberState) rescueFile {
 	}
 
 	name := fmt.Sprintf("%s-rescue-%s-%s-rev%d-index%d.db",
-		c.Name, f.time.Format(remediate.SnapshotTimeLayout), f.clusterID, f.revision, f.index)
+		c.ClusterName, f.time.Format(remediate.SnapshotTimeLayout), f.clusterID, f.revision, f.index)
 	f.path = filepath.Join(c.RescueDirectory(), name)
 	return f
 }
@@ -81,7 +81,7 @@ func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
 
 	var files []rescueFile
 	for _, entry := range entries {
-		file, ok := parseRescueFile(c.Name, filepath.Join(dir, entry.Name()))
+		file, ok := parseRescueFile(c.ClusterName, filepath.Join(dir, entry.Name()))
 		if ok && entry.Type().IsRegular() {
 			files = append(files, file)
 		}
@@ -151,7 +151,7 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 	case len(survivors) == 0 && len(failed) > 0:
 		return nil, errors.New(failed[0].Error)
 	case len(survivors) == 0:
-		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has regained its quorum or stopped responding; plan again")
+		return nil, refuse(remediate.PlanGuardName, 0, "the cluster has regained its quorum or stopped responding; plan again")
 	}
 
 	// After a failure, do not write a duplicate of data that has already been rescued.
@@ -181,7 +181,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 	m := source.member
 	name := source.file.path
 
-	partial, err := createPartial(filepath.Dir(name), ".partial-rescue-"+c.Name+"-")
+	partial, err := createPartial(filepath.Dir(name), ".partial-rescue-"+c.ClusterName+"-")
 	if err != nil {
 		return err
 	}

@@ -144,7 +144,7 @@ func TestRescueTriesNextSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, c, _ := withoutQuorum(t)
 		f.hangingURL = "http://m1"
-		f.members[0].List = &etcd.MemberList{Members: []etcd.Member{f.members[0].Member}}
+		f.members[0].MemberList = &etcd.MemberList{Members: []etcd.Member{f.members[0].Member}}
 
 		wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded,
 			"another member may have newer data: take a snapshot of m1: the member has sent nothing for 15s")

@@ -21,10 +21,10 @@ import (
 )
 
 func planSnapshot(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
-	if c.Rescues() {
+	if c.IsRescue() {
 		return planRescue(ctx, c)
 	}
-	if c.OnlyRescues() {
+	if c.IsRescueOnly() {
 		return &remediate.Plan{Summary: "the cluster has a quorum, so no rescue snapshot is needed"}
 	}
 
@@ -55,7 +55,7 @@ func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Ph
 
 // snapshotSteps returns the step that writes a snapshot. It needs only one responding member.
 func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
-	if c.Rescues() {
+	if c.IsRescue() {
 		return rescueSteps(ctx, c)
 	}
 
@@ -67,9 +67,9 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 	// Without quorum, the data may be out of date, so it must not replace an older snapshot.
 	switch lostQuorum := len(c.Observation.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
-		return nil, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
+		return nil, refuse(remediate.PlanGuardName, shortRetryDelay, "no voter can serve a linearizable read")
 	case lostQuorum:
-		return nil, refuse(remediate.RefusedPlan, 0,
+		return nil, refuse(remediate.PlanGuardName, 0,
 			"the cluster has lost its quorum since the plan was made; plan again for a rescue snapshot")
 	}
 
@@ -80,12 +80,12 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 
 	m := snapshotSource(c.Observation)
 	if !m.Up() {
-		return nil, refuse(remediate.RefusedPlan, 0, "no voter is responding")
+		return nil, refuse(remediate.PlanGuardName, 0, "no voter is responding")
 	}
 
 	file := filepath.Join(store.Config.Directory(), c.SnapshotName())
 	if _, err := os.Lstat(file); err == nil {
-		return nil, refuse(remediate.RefusedPlan, time.Second, "%s already exists", file)
+		return nil, refuse(remediate.PlanGuardName, time.Second, "%s already exists", file)
 	}
 
 	s := remediate.MemberStep(remediate.StepSnapshot, m, "write a snapshot of %s (%s) to %s",
@@ -120,7 +120,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 	name := s.Detail.(string)
 
 	// Backup stores ignore this file. After a crash, the next snapshot replaces it.
-	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.Name)
+	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.ClusterName)
 	defer func() { _ = os.Remove(partial) }()
 
 	contents, err := writeSnapshot(ctx, c, s, m, partial)
@@ -195,14 +195,14 @@ func download(
 		defer stallTimer.Reset(stallTimeout)
 
 		s.AfterBytes += int64(len(data))
-		c.Progress("snapshot: %s of %s", display.Size(s.AfterBytes), display.Size(m.Status.DBSize))
-		if err := c.StillAllowed(ctx, s); err != nil {
+		c.ReportProgress("snapshot: %s of %s", display.Size(s.AfterBytes), display.Size(m.Status.DBSize))
+		if err := c.CheckStillAllowed(ctx, s); err != nil {
 			return 0, err
 		}
 		return file.Write(data)
 	}
 
-	if err := c.Live.Snapshot(streamCtx, m.URL, m.ID, writerFunc(write)); err != nil {
+	if err := c.Client.Snapshot(streamCtx, m.URL, m.ID, writerFunc(write)); err != nil {
 		stalled := streamCtx.Err() != nil && ctx.Err() == nil
 		if stalled {
 			return nil, fmt.Errorf("the member has sent nothing for %s", stallTimeout)
@@ -225,7 +225,7 @@ func verifySnapshot(ctx context.Context, name string, m etcd.MemberState) (*back
 	case verification.Problem != nil:
 		return nil, fmt.Errorf("verification failed: %w", verification.Problem)
 	case verification.Contents == nil:
-		return nil, fmt.Errorf("verification failed: %w", verification.Skipped)
+		return nil, fmt.Errorf("verification failed: %w", verification.SkipReason)
 	case verification.Contents.StartRevision < m.Status.Revision:
 		return nil, fmt.Errorf("the snapshot ends at revision %d, but the member was already at %d",
 			verification.Contents.StartRevision, m.Status.Revision)
@@ -284,7 +284,7 @@ func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 // olderSnapshots returns the steps of earlier runs whose snapshots still exist in the same directory as newFile.
 func olderSnapshots(c *remediate.RunContext, newFile string) []*remediate.Step {
 	var older []*remediate.Step
-	for _, s := range c.Ledger.Snapshots(c.Name) {
+	for _, s := range c.Ledger.Snapshots(c.ClusterName) {
 		if s.File == newFile || filepath.Dir(s.File) != filepath.Dir(newFile) {
 			continue
 		}

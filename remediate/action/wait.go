@@ -92,7 +92,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		}
 
 		reportWaitProgress(c, phase, waited)
-		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
+		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.CheckStillAllowed(ctx, s)); err != nil {
 			return err
 		}
 		c.Observe(ctx)
@@ -104,9 +104,9 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 func reportWaitProgress(c *remediate.RunContext, phase remediate.Phase, waited time.Duration) {
 	switch {
 	case phase.Keep > 0:
-		c.Progress("waited %s of about %s (compact.keep)", display.Duration(waited), phase.Keep)
+		c.ReportProgress("waited %s of about %s (compact.keep)", display.Duration(waited), phase.Keep)
 	case hasSlowWatchers(c.Observation):
-		c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
+		c.ReportProgress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
 	}
 }
 

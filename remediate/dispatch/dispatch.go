@@ -64,16 +64,16 @@ type Config struct {
 // Options configure a Dispatcher.
 type Options struct {
 	State *state.State
-	// Action returns a new action for each run.
-	Action func() remediate.Action
+	// NewAction returns a new action for each run.
+	NewAction func() remediate.Action
 	// Lock acquires the cluster's lock, which is shared by all processes. It returns nil if the run may
 	// proceed without a lock.
 	Lock func(ctx context.Context, cluster string) (Lock, error)
-	// Concurrent is the maximum number of clusters that may be in maintenance at the same time.
-	Concurrent int
-	// Finished is called for each run that has reached an outcome.
-	Finished func(*remediate.Run)
-	Log      *slog.Logger
+	// MaxConcurrentClusters is the maximum number of clusters that may be in maintenance at the same time.
+	MaxConcurrentClusters int
+	// OnRunFinished is called for each run that has reached an outcome.
+	OnRunFinished func(*remediate.Run)
+	Log           *slog.Logger
 }
 
 // Dispatcher starts runs for alerts and for manual requests, and tracks them until they finish.
@@ -172,7 +172,7 @@ func stopCause(old, current Config, cluster string) error {
 	switch {
 	case !exists:
 		return ErrRemoved
-	case existed && after.Live != before.Live:
+	case existed && after.Client != before.Client:
 		return errChanged
 	default:
 		return nil
@@ -184,8 +184,8 @@ func policyChanged(old, current Config, t target) bool {
 	request := Request{Cluster: t.cluster, Policy: t.policy}
 
 	// An error yields an empty policy, so adding or removing the policy also counts as a change.
-	before, _, _ := old.choose(request)
-	after, _, _ := current.choose(request)
+	before, _, _ := old.resolveRequest(request)
+	after, _, _ := current.resolveRequest(request)
 	return !reflect.DeepEqual(after, before)
 }
 
@@ -232,11 +232,11 @@ func (d *Dispatcher) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
-	d.Wait()
+	d.Shutdown()
 }
 
-// Wait prevents new runs from starting and waits for the runs in progress to finish.
-func (d *Dispatcher) Wait() {
+// Shutdown prevents new runs from starting and waits for the runs in progress to finish.
+func (d *Dispatcher) Shutdown() {
 	d.mu.Lock()
 	d.stopped = true
 	d.mu.Unlock()
@@ -278,7 +278,7 @@ func (d *Dispatcher) triageAlerts() (urgent, routine []dueAlert) {
 			continue
 		}
 
-		policy, cluster, err := configuration.choose(Request{Cluster: a.Cluster, Policy: a.Policy})
+		policy, cluster, err := configuration.resolveRequest(Request{Cluster: a.Cluster, Policy: a.Policy})
 		if err != nil {
 			if !a.Handled {
 				d.dropAlert(a, "the configuration no longer allows this run: "+err.Error())
@@ -326,7 +326,7 @@ func isUrgent(a state.Alert, policy config.Policy, latest *etcd.Observation) boo
 		return false
 	case policy.Action == config.ActionSnapshot:
 		return a.Name == config.QuorumLostAlert || len(latest.Survivors()) > 0
-	case policy.EndsOutage():
+	case policy.CanClearNoSpace():
 		return a.Name == noSpaceAlert || latest.NoSpace()
 	default:
 		return false
@@ -368,7 +368,7 @@ func (d *Dispatcher) busyAlerts() map[target]bool {
 // again or quorum is lost again right after a run, the alert never resolves, so Alertmanager sends no new
 // notification.
 func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest *etcd.Observation) {
-	handlesOutages := policy.EndsOutage() || policy.Action == config.ActionSnapshot
+	handlesOutages := policy.CanClearNoSpace() || policy.Action == config.ActionSnapshot
 	if !handlesOutages {
 		return
 	}
@@ -388,7 +388,7 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 		last = runs[0]
 	}
 
-	needsRecovery := policy.EndsOutage() && policy.Mode != config.ModePlan && latest.NoSpace()
+	needsRecovery := policy.CanClearNoSpace() && policy.Mode != config.ModePlan && latest.NoSpace()
 	if !needsRecovery && !hasNewDataToRescue(policy, latest, last) {
 		return
 	}
@@ -411,7 +411,7 @@ func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *re
 	if len(survivors) == 0 {
 		return false
 	}
-	return !last.Rescues() || last.Plan.Revision != survivors[0].Status.Revision
+	return !last.IsRescue() || last.Plan.Revision != survivors[0].Status.Revision
 }
 
 // isDue reports whether it is time for another attempt. The retry delay is skipped if the NOSPACE alarm
@@ -424,9 +424,9 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 
 	observedSince := latest.At.After(a.Run.FinishedAt)
 	alarmChanged := a.Run.Plan != nil && latest.AlarmsErr == nil && latest.NoSpace() != a.Run.Outage()
-	stillStalled := a.Run.StalledAt == remediate.Fingerprint(latest)
+	stillStalled := a.Run.StalledFingerprint == remediate.Fingerprint(latest)
 	switch {
-	case observedSince && policy.EndsOutage() && alarmChanged:
+	case observedSince && policy.CanClearNoSpace() && alarmChanged:
 		return true
 	case observedSince && hasNewDataToRescue(policy, latest, a.Run):
 		return true
@@ -470,7 +470,7 @@ func needsRetry(run *remediate.Run) bool {
 	case remediate.Failed:
 		// Maintenance that failed after changing the cluster is not repeated until Alertmanager sends the
 		// alert again. All other failures are retried.
-		return run.Outage() || !run.Applied()
+		return run.Outage() || !run.HasStartedChanges()
 	default:
 		return true
 	}
@@ -494,10 +494,10 @@ func (d *Dispatcher) scheduleRetry(a state.Alert, run *remediate.Run) {
 func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 	doublings := min(earlierAttempts, maxDoublings)
 	backoff := min(minRetryDelay<<doublings, maxRetryDelay)
-	handlesOutages := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
+	handlesOutages := config.Policy{Action: run.Action}.CanClearNoSpace() || run.Trigger.Alert == config.QuorumLostAlert
 
 	switch {
-	case run.Rescues() && run.Applied(): // each attempt may read the whole database
+	case run.IsRescue() && run.HasStartedChanges(): // each attempt may read the whole database
 		return min(outageRetryDelay<<doublings, maxRescueRetryDelay)
 	case run.Outage() && run.StepRejected: // etcd is likely to reject the defragmentation again
 		return backoff
@@ -519,7 +519,7 @@ func retryDelayInOutage(run *remediate.Run) time.Duration {
 		return min(run.RetryAfter, outageRetryDelay)
 	}
 
-	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
+	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Succeeded()
 	if lastStepFailed {
 		return outageRetryDelay
 	}
@@ -588,8 +588,8 @@ func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 	}
 
 	// The remaining check applies only to policies whose plan depends on the NOSPACE alarm.
-	policy, _, err := configuration.choose(Request{Cluster: r.Cluster, Policy: r.Policy})
-	if err != nil || !policy.EndsOutage() {
+	policy, _, err := configuration.resolveRequest(Request{Cluster: r.Cluster, Policy: r.Policy})
+	if err != nil || !policy.CanClearNoSpace() {
 		return ""
 	}
 

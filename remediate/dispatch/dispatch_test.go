@@ -25,7 +25,7 @@ import (
 
 // fixture is a dispatcher with a real state and fake clusters, actions, and guards.
 type fixture struct {
-	remediate.Live
+	remediate.ClusterClient
 	remediate.History
 	*Dispatcher
 	ctx    context.Context // the context of the runs
@@ -61,7 +61,7 @@ func (f *fixture) Latest() *etcd.Observation {
 		o.Endpoints[0].ReadErr = context.DeadlineExceeded
 	}
 
-	o.Join(nil, nil)
+	o.DeriveMembers(nil, nil)
 	return o
 }
 
@@ -86,10 +86,10 @@ func (fakeAction) Plan(_ context.Context, c *remediate.RunContext) (*remediate.P
 }
 
 func (fakeAction) Steps(_ context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
-	if c.Run.Did(phase, phase.Action, 0) {
+	if c.Run.HasCompletedStep(phase, phase.Action, 0) {
 		return nil, nil
 	}
-	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.Name}}, nil
+	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.ClusterName}}, nil
 }
 
 func (a fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
@@ -97,7 +97,7 @@ func (a fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase re
 		return timeutil.Sleep(ctx, phase.Keep)
 	}
 	if a.stalls {
-		c.Run.StalledAt = remediate.Fingerprint(c.Observation)
+		c.Run.StalledFingerprint = remediate.Fingerprint(c.Observation)
 	}
 
 	a.mu.Lock()
@@ -128,12 +128,12 @@ func withDispatcher(t *testing.T, mode string, concurrent int, test func(f *fixt
 
 		f := &fixture{}
 		f.Dispatcher = New(Options{
-			State:      s,
-			Concurrent: concurrent,
-			Log:        slog.New(slog.DiscardHandler),
-			Action:     func() remediate.Action { return fakeAction{f} },
-			Lock:       func(context.Context, string) (Lock, error) { return nil, nil },
-			Finished: func(r *remediate.Run) {
+			State:                 s,
+			MaxConcurrentClusters: concurrent,
+			Log:                   slog.New(slog.DiscardHandler),
+			NewAction:             func() remediate.Action { return fakeAction{f} },
+			Lock:                  func(context.Context, string) (Lock, error) { return nil, nil },
+			OnRunFinished: func(r *remediate.Run) {
 				f.mu.Lock()
 				defer f.mu.Unlock()
 				f.finished = append(f.finished, r.Outcome)
@@ -165,7 +165,7 @@ func withDispatcher(t *testing.T, mode string, concurrent int, test func(f *fixt
 func (f *fixture) configure(mode string, clusters ...string) {
 	c := Config{Guards: []remediate.Guard{{Name: "guard", Steps: []string{remediate.StepCompact}, Check: f.check}}}
 	for _, name := range []string{"a", "b"} {
-		c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: f, History: f})
+		c.Clusters = append(c.Clusters, remediate.RunContext{ClusterName: name, Client: f, History: f})
 	}
 	if mode != "" {
 		c.Policies = []config.Policy{{Name: "p", Mode: mode, Action: config.ActionCompact, Clusters: clusters}}
@@ -264,7 +264,7 @@ func TestRetries(t *testing.T) {
 // policy changes.
 func TestRetryAfter(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
-		f.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
+		f.refuse.Store(&remediate.Blocked{Reason: "cooldown", RetryAfter: 5 * time.Hour})
 		f.fireAlert(t, "a", "1")
 		advance(4*time.Hour + 59*time.Minute)
 		if attempts := len(f.outcomes()); attempts != 1 {
@@ -277,7 +277,7 @@ func TestRetryAfter(t *testing.T) {
 			t.Errorf("got %d runs after the refusal, want 1", n)
 		}
 
-		f.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
+		f.refuse.Store(&remediate.Blocked{Reason: "cooldown", RetryAfter: 5 * time.Hour})
 		f.fireAlert(t, "a", "1")
 		advance(time.Minute)
 		f.refuse.Store(nil)
@@ -316,7 +316,7 @@ func TestFailureEndsIt(t *testing.T) {
 	})
 }
 
-// TestOneAtATime checks that a cluster has only one active run at a time and that Options.Concurrent
+// TestOneAtATime checks that a cluster has only one active run at a time and that Options.MaxConcurrentClusters
 // limits how many clusters have an active run.
 func TestOneAtATime(t *testing.T) {
 	const totalRuns = 5 // two for alerts and three started manually
@@ -509,7 +509,7 @@ func TestUsage(t *testing.T) {
 			}
 		}
 
-		run, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "a", Plan: true}, "ann")
+		run, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "a", DryRun: true}, "ann")
 		if err != nil || run.Outcome != remediate.Planned || len(f.State.Runs()) > 0 {
 			t.Errorf("a dry run: %v, %+v; stored %v", err, run, f.State.Runs())
 		}

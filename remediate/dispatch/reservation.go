@@ -25,8 +25,8 @@ var errPreempted = errors.New("a recovery from NOSPACE took priority over this r
 
 // Lock prevents runs in other processes from changing a cluster.
 type Lock interface {
-	// Holds reports whether the lock is still held.
-	Holds() bool
+	// IsHeld reports whether the lock is still held.
+	IsHeld() bool
 	// Unlock releases the lock.
 	Unlock()
 }
@@ -47,7 +47,7 @@ type reservation struct {
 func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
 	// A rescue does not wait for other runs because it only reads and because the surviving member could
 	// be restarted at any time.
-	if c.Rescues() {
+	if c.IsRescue() {
 		return false, r.checkStillWanted(c.Policy)
 	}
 
@@ -68,7 +68,7 @@ func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *r
 	if !needsLock || r.lock != nil {
 		return isNew, nil
 	}
-	r.lock, err = r.d.Lock(ctx, c.Name)
+	r.lock, err = r.d.Lock(ctx, c.ClusterName)
 	return isNew || r.lock != nil, err
 }
 
@@ -85,7 +85,7 @@ func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContex
 			return nil
 		}
 
-		c.Progress("waiting for another run to finish")
+		c.ReportProgress("waiting for another run to finish")
 		canceled := timeutil.Sleep(ctx, queuePollInterval) != nil
 		if canceled || time.Since(start) > queueTimeout {
 			return remediate.ErrQueued
@@ -96,7 +96,7 @@ func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContex
 // checkStillWanted returns a *remediate.Blocked error if the run should no longer proceed because the
 // configuration changed or the alert resolved while the run was waiting.
 func (r *reservation) checkStillWanted(planned config.Policy) error {
-	policy, _, err := r.d.currentConfig().choose(r.request)
+	policy, _, err := r.d.currentConfig().resolveRequest(r.request)
 	_, pending := r.d.pendingAlert(r.run.Policy, r.run.Cluster)
 	approved := r.run.Trigger.By != ""
 	requiresApproval := policy.Mode == config.ModeApprove && !approved
@@ -110,14 +110,14 @@ func (r *reservation) checkStillWanted(planned config.Policy) error {
 		return nil
 	case policy.Mode == config.ModePlan || requiresApproval:
 		reason = fmt.Sprintf("policy %s is now in %s mode", policy.Name, policy.Mode)
-	case !r.run.Applied() && !reflect.DeepEqual(policy, planned):
+	case !r.run.HasStartedChanges() && !reflect.DeepEqual(policy, planned):
 		reason = fmt.Sprintf("policy %s has changed since the plan was made", policy.Name)
 	case !pending && !approved && !started:
 		reason = "the alert was resolved before the run started"
 	default:
 		return nil
 	}
-	return &remediate.Blocked{Guard: remediate.RefusedPlan, Reason: reason}
+	return &remediate.Blocked{Guard: remediate.PlanGuardName, Reason: reason}
 }
 
 // tryReserve reserves the cluster if it is free and reports whether it did. A recovery from NOSPACE
@@ -141,7 +141,7 @@ func (r *reservation) tryReserve(outage bool) bool {
 			inMaintenance++
 		}
 	}
-	if !outage && inMaintenance >= max(d.Concurrent, 1) {
+	if !outage && inMaintenance >= max(d.MaxConcurrentClusters, 1) {
 		return false
 	}
 
@@ -152,11 +152,11 @@ func (r *reservation) tryReserve(outage bool) bool {
 
 // Err implements remediate.Reservation.
 func (r *reservation) Err() error {
-	if r.lock != nil && !r.lock.Holds() {
+	if r.lock != nil && !r.lock.IsHeld() {
 		return &remediate.Blocked{
-			Guard:  "election",
-			Reason: "the lock's lease could not be renewed",
-			After:  queueTimeout,
+			Guard:      "election",
+			Reason:     "the lock's lease could not be renewed",
+			RetryAfter: queueTimeout,
 		}
 	}
 	return nil

@@ -23,15 +23,15 @@ type Request struct {
 	// Policy is the name of the policy to use. It defaults to the first policy that has the requested
 	// action and allows the cluster.
 	Policy string `json:"policy,omitempty"`
-	// Plan requests a dry run, which is not stored.
-	Plan           bool `json:"plan,omitempty"`
+	// DryRun requests a dry run, which is not stored.
+	DryRun         bool `json:"plan,omitempty"`
 	IgnoreCooldown bool `json:"ignore_cooldown,omitempty"`
 	// WaitSeconds is how long the run may wait for temporary refusals to clear.
 	WaitSeconds int `json:"wait_seconds,omitempty"`
 
 	// Only commands on the same host may set these fields.
-	Overrides *config.Overrides `json:"overrides,omitempty"`
-	Confirmed *remediate.Plan   `json:"confirmed,omitempty"` // the plan that the operator has confirmed
+	Overrides     *config.Overrides `json:"overrides,omitempty"`
+	ConfirmedPlan *remediate.Plan   `json:"confirmed,omitempty"` // the plan that the operator has confirmed
 }
 
 // Errors returned by Start, Approve, and Stop.
@@ -52,15 +52,15 @@ func usageErrorf(format string, args ...any) error { return UsageError(fmt.Sprin
 // cluster looks up a cluster by name.
 func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool) {
 	for i := range c.Clusters {
-		if c.Clusters[i].Name == name {
+		if c.Clusters[i].ClusterName == name {
 			return c.Clusters[i], true
 		}
 	}
 	return cluster, false
 }
 
-// choose returns the policy and the cluster for a request. Any error it returns is a UsageError.
-func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext, err error) {
+// resolveRequest returns the policy and the cluster for a request. Any error it returns is a UsageError.
+func (c Config) resolveRequest(q Request) (p config.Policy, cluster remediate.RunContext, err error) {
 	cluster, exists := c.cluster(q.Cluster)
 	if !exists {
 		return p, cluster, usageErrorf("unknown cluster %q", q.Cluster)
@@ -71,7 +71,7 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 		named := q.Policy == p.Name
 		// A rescue-only policy is never the default because it takes no snapshot while the cluster has
 		// quorum.
-		isDefault := q.Policy == "" && !p.OnlyRescues()
+		isDefault := q.Policy == "" && !p.IsRescueOnly()
 		selected := named || isDefault
 
 		switch {
@@ -103,7 +103,7 @@ func (q Request) manualPolicy(p config.Policy) config.Policy {
 // requested it. A dry run is already complete when Start returns. ctx must last as long as the run, so it
 // cannot be an HTTP request's context.
 func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediate.Run, error) {
-	p, _, err := d.currentConfig().choose(q)
+	p, _, err := d.currentConfig().resolveRequest(q)
 	if err != nil {
 		return nil, err
 	}
@@ -113,12 +113,12 @@ func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediat
 
 	run := d.newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerManual, By: by})
 	run.IgnoreCooldown = q.IgnoreCooldown
-	if q.Plan {
+	if q.DryRun {
 		run.Mode = config.ModePlan
 		return run, d.tryExecute(ctx, run, q)
 	}
 
-	run.Plan = q.Confirmed
+	run.Plan = q.ConfirmedPlan
 	return d.start(ctx, run, q)
 }
 
@@ -141,12 +141,12 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 
 	var observation *etcd.Observation
 	for _, p := range configuration.Policies {
-		_, cluster, err := configuration.choose(Request{Cluster: name, Policy: p.Name})
+		_, cluster, err := configuration.resolveRequest(Request{Cluster: name, Policy: p.Name})
 		if err != nil {
 			continue
 		}
 		if observation == nil {
-			observation = cluster.Live.Observe(ctx)
+			observation = cluster.Client.Observe(ctx)
 		}
 
 		// The ledger is left empty because pauses, open breakers, and state errors are reported
@@ -158,7 +158,7 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 
 		reported := map[string]bool{}
 		for _, v := range remediate.Preflight(ctx, cluster, configuration.Guards) {
-			if v.Lasting() && !reported[v.Reason] {
+			if v.IsPersistentRefusal() && !reported[v.Reason] {
 				refusals = append(refusals, Refusal{Cluster: name, Policy: p.Name, Guard: v.Guard, Reason: v.Reason})
 				reported[v.Reason] = true
 			}
@@ -186,7 +186,7 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 	}
 
 	q := Request{Action: waiting.Action, Cluster: waiting.Cluster, Policy: waiting.Policy}
-	p, _, err := d.currentConfig().choose(q)
+	p, _, err := d.currentConfig().resolveRequest(q)
 	if err != nil {
 		return nil, err
 	}
@@ -226,8 +226,8 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 		AcceptedAt: now,
 
 		// The API shows these as [] rather than null.
-		Guards: []remediate.Verdict{},
-		Steps:  []*remediate.Step{},
+		Verdicts: []remediate.Verdict{},
+		Steps:    []*remediate.Step{},
 	}
 }
 
@@ -302,7 +302,7 @@ func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request)
 // or its outcome could not be stored.
 func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Request) error {
 	c := d.currentConfig()
-	p, cluster, err := c.choose(q)
+	p, cluster, err := c.resolveRequest(q)
 	if err != nil {
 		return err
 	}
@@ -313,18 +313,18 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 	cluster.Policy = p
 	cluster.Run = run
 	cluster.Now = time.Now
-	cluster.Progress = func(format string, args ...any) { d.setProgress(run.ID, fmt.Sprintf(format, args...)) }
+	cluster.ReportProgress = func(format string, args ...any) { d.setProgress(run.ID, fmt.Sprintf(format, args...)) }
 
 	runner := remediate.Runner{
 		Context:     &cluster,
-		Action:      d.Action(),
+		Action:      d.NewAction(),
 		Guards:      c.Guards,
 		State:       d.State,
 		Reservation: &reservation{d: d, run: run, request: q},
 		Log:         d.Log.With("cluster", run.Cluster, "policy", run.Policy, "run", run.ID),
 		MaxWait:     time.Duration(q.WaitSeconds) * time.Second,
 	}
-	if q.Plan {
+	if q.DryRun {
 		runner.State = dryRunState{d.State}
 		return runner.DryRun(ctx)
 	}
@@ -371,16 +371,16 @@ func (d *Dispatcher) finish(run *remediate.Run, outcome remediate.Outcome, reaso
 	d.report(run)
 }
 
-// report logs a run's outcome and calls Options.Finished.
+// report logs a run's outcome and calls Options.OnRunFinished.
 func (d *Dispatcher) report(run *remediate.Run) {
 	log := d.logFuncFor(run)
 	log("run finished", "cluster", run.Cluster, "policy", run.Policy, "run", run.ID,
 		"action", run.Action, "mode", run.Mode, "outcome", string(run.Outcome), "reason", run.Reason)
-	if why := d.State.Ledger().Breaker(run.Cluster, run.Account()); why != "" {
+	if why := d.State.Ledger().BreakerOpenReason(run.Cluster, run.BudgetKey()); why != "" {
 		d.Log.Error("circuit breaker is open", "cluster", run.Cluster, "policy", run.Policy, "reason", why)
 	}
 
-	d.Finished(run)
+	d.OnRunFinished(run)
 }
 
 // logFuncFor returns the logging function whose level suits a run's outcome.
@@ -388,7 +388,7 @@ func (d *Dispatcher) logFuncFor(run *remediate.Run) func(msg string, args ...any
 	if run.Manual() { // the operator already sees the result
 		return d.Log.Info
 	}
-	if run.Rescues() && run.Outcome == remediate.Planned { // quorum is lost, but no snapshot was taken
+	if run.IsRescue() && run.Outcome == remediate.Planned { // quorum is lost, but no snapshot was taken
 		return d.Log.Warn
 	}
 

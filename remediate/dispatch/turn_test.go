@@ -223,7 +223,7 @@ func TestManyAlerts(t *testing.T) {
 				Action:   config.ActionCompact,
 				Clusters: []string{name},
 			})
-			c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: f, History: f})
+			c.Clusters = append(c.Clusters, remediate.RunContext{ClusterName: name, Client: f, History: f})
 			alerts = append(alerts, state.Alert{Policy: name, Cluster: name})
 		}
 		f.Configure(c)

@@ -20,7 +20,7 @@ const prefix = "/registry/events/"
 // store serves a sorted list of keys. It returns an error if a response would exceed 16 MiB.
 type store struct {
 	keys      []etcd.KeyValue
-	longWalks int // number of requests whose span held more than maxWalk keys
+	longWalks int // number of requests whose span held more than maxSpanKeys keys
 }
 
 func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
@@ -30,7 +30,7 @@ func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeRespons
 	keys := s.keys[index(q.From):index(q.To)]
 
 	count := int64(len(keys))
-	if count > maxWalk {
+	if count > maxSpanKeys {
 		s.longWalks++
 	}
 	if q.Limit > 0 {
@@ -44,7 +44,7 @@ func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeRespons
 }
 
 // TestCursor checks that each key under the prefix is read exactly once and that at most three requests make
-// etcd walk more than maxWalk keys.
+// etcd walk more than maxSpanKeys keys.
 func TestCursor(t *testing.T) {
 	for name, test := range map[string]struct {
 		keys       int

@@ -63,7 +63,7 @@ func (f Filter) Classify(kv etcd.KeyValue) (Class, kubernetes.Event) {
 		return NotEvent, event
 	case encrypted && !acceptsEncrypted:
 		return Encrypted, event
-	case !f.isOld(kv.ModRevision, event.Changed):
+	case !f.isOld(kv.ModRevision, event.LastTimestamp):
 		return TooYoung, event
 	default:
 		return Deletable, event

@@ -26,8 +26,8 @@ const (
 	maxPageKeys     = 1000
 	targetPageBytes = 1 << 20
 
-	// If a span contains more than maxWalk keys, subsequent spans are narrowed; see Cursor.
-	maxWalk = 20_000
+	// If a span contains more than maxSpanKeys keys, subsequent spans are narrowed; see Cursor.
+	maxSpanKeys = 20_000
 	// If a request takes longer than maxWalkTime, the next span is limited to one namespace.
 	maxWalkTime = 20 * time.Millisecond
 )
@@ -67,7 +67,7 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 //
 // etcd walks a request's entire key range (span) regardless of the request's limit, and writers have to wait
 // in the meantime. The cursor therefore keeps spans small. A span ends at a namespace boundary and grows to
-// cover more namespaces as long as pages are not full. If a span contains more than maxWalk keys, subsequent
+// cover more namespaces as long as pages are not full. If a span contains more than maxSpanKeys keys, subsequent
 // spans cover only the keys that share a prefix with the next unread key. That prefix starts as the whole key
 // and shrinks by one byte after each page that is not full.
 type Cursor struct {
@@ -122,8 +122,8 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 	return nil, nil
 }
 
-// Bytes reads all remaining keys and estimates how many bytes they take up in the database.
-func (c *Cursor) Bytes(ctx context.Context, api keyspace.API) (total int64, err error) {
+// EstimateRemainingBytes reads all remaining keys and estimates how many bytes they take up in the database.
+func (c *Cursor) EstimateRemainingBytes(ctx context.Context, api keyspace.API) (total int64, err error) {
 	for !c.Done() {
 		keys, err := c.Next(ctx, api)
 		if err != nil {
@@ -148,7 +148,7 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	case len(page.Keys) == c.limit: // the span may have more keys, so continue right after the last key read
 		c.next = append(bytes.Clone(page.Keys[c.limit-1].Key), 0)
 		c.extraNamespaces = 0
-		if page.Count > maxWalk {
+		if page.Count > maxSpanKeys {
 			c.sharedPrefixLen = len(c.next)
 		}
 	case narrowed: // the narrowed span is exhausted, so widen the next span

@@ -94,7 +94,7 @@ func checkQuorum(c *remediate.RunContext) error {
 	var down []string
 	for _, m := range voters {
 		if !m.Up() && !m.Defragmenting() {
-			down = append(down, fmt.Sprintf("%s (%s)", m.DisplayName(), cmp.Or(string(m.Failure), "no endpoint")))
+			down = append(down, fmt.Sprintf("%s (%s)", m.DisplayName(), cmp.Or(string(m.FailureReason), "no endpoint")))
 		}
 	}
 
@@ -105,7 +105,7 @@ func checkQuorum(c *remediate.RunContext) error {
 		return remediate.Refuse("a quorum of %d voters is needed, but the following voters are unreachable: %s; start them or add their endpoints",
 			needed, strings.Join(down, ", "))
 	case healthy < needed:
-		return remediate.RefuseFor(shortRetryDelay,
+		return remediate.RefuseTemporarily(shortRetryDelay,
 			"%d of %d voters can serve a linearizable read, but a quorum of %d with a leader is needed",
 			healthy, len(voters), needed)
 	case len(down) > 0:
@@ -120,9 +120,9 @@ func checkQuorum(c *remediate.RunContext) error {
 // member that the step acts on.
 func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
-		for _, m := range c.Observation.Reachable() {
+		for _, m := range c.Observation.ReachableMembers() {
 			if entries := entriesBehind(c.Observation, m); entries > maxLag {
-				return remediate.RefuseFor(shortRetryDelay, "%s is %d raft entries behind (limit %d)",
+				return remediate.RefuseTemporarily(shortRetryDelay, "%s is %d raft entries behind (limit %d)",
 					m.DisplayName(), entries, maxLag)
 			}
 		}
@@ -131,7 +131,7 @@ func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 
 	m, ok := remediate.Target(c.Observation, s)
 	if ok && !s.Tentative && isCatchingUp(c.Observation, m) {
-		return remediate.RefuseFor(shortRetryDelay,
+		return remediate.RefuseTemporarily(shortRetryDelay,
 			"%s has not caught up with the leader; if the member is partitioned, stop it so that the recovery skips it",
 			m.DisplayName())
 	}
@@ -190,7 +190,7 @@ func alarmMemberName(o *etcd.Observation, a etcd.Alarm) string {
 // checkVersion refuses if a known etcd issue makes the step dangerous. It also refuses maintenance during an
 // upgrade.
 func checkVersion(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	reachable := c.Observation.Reachable()
+	reachable := c.Observation.ReachableMembers()
 	for _, m := range reachable {
 		if err := checkKnownIssues(c, s, m); err != nil {
 			return err
@@ -220,18 +220,18 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 	var descriptions, numbers []string
 	var temporaryRefusal error
 	for _, issue := range etcd.KnownIssues(m.Status.Version) {
-		accepted := slices.Contains(c.Policy.AcceptKnownIssues, issue.Number)
+		accepted := slices.Contains(c.Policy.AcceptKnownIssues, issue.ID)
 		if accepted || !affectsStep(issue, c, s, m) {
 			continue
 		}
 
-		description := fmt.Sprintf("issue %s (%s)", issue.Number, issue.Description)
+		description := fmt.Sprintf("issue %s (%s)", issue.ID, issue.Description)
 		switch {
 		case !issue.WhileCatchingUp:
 			descriptions = append(descriptions, description)
-			numbers = append(numbers, issue.Number)
+			numbers = append(numbers, issue.ID)
 		case !s.Tentative && isCatchingUp(c.Observation, m):
-			temporaryRefusal = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up",
+			temporaryRefusal = remediate.RefuseTemporarily(shortRetryDelay, "etcd %s has %s, and %s is catching up",
 				v, description, m.DisplayName())
 		}
 	}
@@ -248,14 +248,14 @@ func affectsStep(issue etcd.Issue, c *remediate.RunContext, s *remediate.Step, m
 	switch s.Action {
 	case remediate.StepDefrag:
 		isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
-		return issue.Defrag && isTarget
+		return issue.AffectsDefrag && isTarget
 	case remediate.StepCompact:
 		// A recovery defragments after compacting, so report both steps' issues in a single refusal.
 		defragFollows := s.Tentative && c.Policy.Action == config.ActionRecoverSpace
-		if defragFollows && issue.Defrag {
+		if defragFollows && issue.AffectsDefrag {
 			return true
 		}
-		return issue.Compact
+		return issue.AffectsCompaction
 	default:
 		return false
 	}
@@ -287,17 +287,17 @@ func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 		return checkStableLeader(c)
 	}
 
-	since, lastChange := c.History.Stable()
+	since, lastChange := c.History.StableSince()
 	if since.IsZero() {
-		return remediate.RefuseFor(required, "the cluster is not stable: %s", lastChange)
+		return remediate.RefuseTemporarily(required, "the cluster is not stable: %s", lastChange)
 	}
 	if age := now.Sub(since); age < required {
-		return remediate.RefuseFor(required-age,
+		return remediate.RefuseTemporarily(required-age,
 			"the cluster has been stable for %s, but stable_for (--stable-for) is %s; last change: %s",
 			round(age), required, lastChange)
 	}
-	if change := c.History.Changed(c.Observation); change != "" {
-		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
+	if change := c.History.DescribeChange(c.Observation); change != "" {
+		return remediate.RefuseTemporarily(required, "the cluster has just changed: %s", change)
 	}
 
 	return checkUptime(c.Observation, now, required)
@@ -305,11 +305,11 @@ func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 
 // checkUptime refuses until every reachable member has been running for the required time.
 func checkUptime(o *etcd.Observation, now time.Time, required time.Duration) error {
-	for _, m := range o.Reachable() {
+	for _, m := range o.ReachableMembers() {
 		// The start time comes from the member's clock, which is at least SkewMin ahead of the local clock.
 		memberNow := now.Add(m.Process.SkewMin)
-		if uptime := memberNow.Sub(m.Process.Started); uptime < required {
-			return remediate.RefuseFor(required-uptime, "%s was started %s ago, but stable_for (--stable-for) is %s",
+		if uptime := memberNow.Sub(m.Process.StartTime); uptime < required {
+			return remediate.RefuseTemporarily(required-uptime, "%s was started %s ago, but stable_for (--stable-for) is %s",
 				m.DisplayName(), round(uptime), required)
 		}
 	}
@@ -327,7 +327,7 @@ func checkStableLeader(c *remediate.RunContext) error {
 	termStart := cmp.Or(c.History.TermSince(), now) // no term may have been observed yet
 	age := now.Sub(termStart)
 	if required := c.Policy.StableFor; age < required {
-		return remediate.RefuseFor(required-age,
+		return remediate.RefuseTemporarily(required-age,
 			"stable_for (--stable-for) prolongs the outage: the current leader has been observed for only %s of the required %s",
 			round(age), required)
 	}
@@ -342,11 +342,11 @@ func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remedi
 			continue
 		}
 
-		confirmed := m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting
+		confirmed := m.Process.DefragInflight || m.FailureReason == etcd.ReasonDefragmenting
 		if confirmed {
-			return remediate.RefuseFor(shortRetryDelay, "%s is being defragmented", m.DisplayName())
+			return remediate.RefuseTemporarily(shortRetryDelay, "%s is being defragmented", m.DisplayName())
 		}
-		return remediate.RefuseFor(shortRetryDelay,
+		return remediate.RefuseTemporarily(shortRetryDelay,
 			"%s is not reporting its status, and its /metrics cannot be read to rule out a defragmentation",
 			m.DisplayName())
 	}
@@ -355,7 +355,7 @@ func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remedi
 
 // checkClockSkew refuses maintenance if a member's clock differs from the local clock by more than maxSkew.
 func checkClockSkew(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	for _, m := range c.Observation.Reachable() {
+	for _, m := range c.Observation.ReachableMembers() {
 		isAhead := m.Process.SkewMin > maxSkew
 		isBehind := m.Process.SkewMax < -maxSkew
 		if isAhead || isBehind {

@@ -64,7 +64,7 @@ func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s 
 func diskSpaceQueries(queries []string) []string {
 	var selected []string
 	for _, query := range queries {
-		if spaceQuery.MatchString(query) && !inodeQuery.MatchString(query) {
+		if diskSpaceQueryPattern.MatchString(query) && !inodeQueryPattern.MatchString(query) {
 			selected = append(selected, query)
 		}
 	}
@@ -130,9 +130,9 @@ func diskSpace(dir string) (free, total float64, err error) {
 
 // These patterns recognize queries and metrics that measure free disk space.
 var (
-	spaceQuery = regexp.MustCompile(`(?i)(filesystem|disk|volume|fs)_\w*(free|avail|used|usage)`)
-	inodeQuery = regexp.MustCompile(`(?i)_files_|inode`)
-	freeBytes  = regexp.MustCompile(`(free|avail)\w*_bytes$`)
+	diskSpaceQueryPattern  = regexp.MustCompile(`(?i)(filesystem|disk|volume|fs)_\w*(free|avail|used|usage)`)
+	inodeQueryPattern      = regexp.MustCompile(`(?i)_files_|inode`)
+	freeBytesMetricPattern = regexp.MustCompile(`(free|avail)\w*_bytes$`)
 )
 
 // checkDiskQuery refuses unless the query returns a positive value for the member's file system. If the value
@@ -180,7 +180,7 @@ func checkDiskSample(sample *model.Sample, m etcd.MemberState, query string, cop
 	}
 
 	// The value can be compared with a size only if the metric name identifies it as a number of free bytes.
-	if !freeBytes.MatchString(string(sample.Metric[model.MetricNameLabel])) {
+	if !freeBytesMetricPattern.MatchString(string(sample.Metric[model.MetricNameLabel])) {
 		return nil
 	}
 
@@ -203,7 +203,7 @@ var memberLabels = []model.LabelName{
 // describesMember reports whether one of the series' labels identifies m and none identifies another member or
 // another cluster.
 func describesMember(series model.Metric, c *remediate.RunContext, m etcd.MemberState) bool {
-	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.Name {
+	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.ClusterName {
 		return false
 	}
 

@@ -118,8 +118,8 @@ func checkMemberList(o *etcd.Observation) error {
 	switch {
 	case len(o.Endpoints) > 0 && !o.AnyUp():
 		return unreachableError(o.Endpoints[0])
-	case o.ListErr != nil:
-		return fmt.Errorf("the member list is unknown: %w", o.ListErr)
+	case o.MemberListErr != nil:
+		return fmt.Errorf("the member list is unknown: %w", o.MemberListErr)
 	case len(o.Voters()) == 0:
 		return errors.New("the member list has no voters")
 	}
@@ -128,7 +128,7 @@ func checkMemberList(o *etcd.Observation) error {
 
 // unreachableError explains why the cluster cannot be reached, using one endpoint as an example.
 func unreachableError(e etcd.EndpointState) error {
-	switch e.Failure {
+	switch e.FailureReason {
 	case etcd.ReasonTLS:
 		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates "+
 			"(the tls section, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
@@ -146,13 +146,13 @@ func unreachableError(e etcd.EndpointState) error {
 
 // checkProcesses returns an error unless the start time and clock skew of every reachable member are known.
 func checkProcesses(o *etcd.Observation) error {
-	for _, m := range o.Reachable() {
+	for _, m := range o.ReachableMembers() {
 		skewKnown := m.Process.SkewMin < m.Process.SkewMax
 		switch {
 		case m.ProcessErr != nil:
 			return fmt.Errorf("the start time and clock of %s are unknown (set metrics_urls if it serves /metrics at another URL): %w",
 				m.DisplayName(), m.ProcessErr)
-		case m.Process.Started.IsZero() || !skewKnown:
+		case m.Process.StartTime.IsZero() || !skewKnown:
 			return fmt.Errorf("the start time and clock of %s are unknown", m.DisplayName())
 		}
 	}

@@ -63,14 +63,14 @@ type fakeHistory struct {
 	*fixture
 }
 
-func (h fakeHistory) Stable() (time.Time, string) {
+func (h fakeHistory) StableSince() (time.Time, string) {
 	return h.stableSince, "first observation 1h0m0s ago"
 }
-func (h fakeHistory) LastActivity() time.Time            { return h.activity }
-func (h fakeHistory) LastWritable() time.Time            { return time.Time{} }
-func (h fakeHistory) TermSince() time.Time               { return h.stableSince }
-func (h fakeHistory) Changed(*etcd.Observation) string   { return h.changed }
-func (h fakeHistory) RevisionAt(time.Time) (int64, bool) { return h.revision, h.revision > 0 }
+func (h fakeHistory) LastActivity() time.Time                 { return h.activity }
+func (h fakeHistory) LastWritable() time.Time                 { return time.Time{} }
+func (h fakeHistory) TermSince() time.Time                    { return h.stableSince }
+func (h fakeHistory) DescribeChange(*etcd.Observation) string { return h.changed }
+func (h fakeHistory) RevisionAt(time.Time) (int64, bool)      { return h.revision, h.revision > 0 }
 
 // elect makes a replica the leader. This process is r1.
 func (f *fixture) elect(leader string) {
@@ -80,7 +80,7 @@ func (f *fixture) elect(leader string) {
 }
 
 // rootCluster is a cluster whose etcd user has the root role.
-type rootCluster struct{ remediate.Live }
+type rootCluster struct{ remediate.ClusterClient }
 
 func (rootCluster) MayDefragment(context.Context, string) error { return nil }
 
@@ -88,7 +88,7 @@ func newFixture() *fixture {
 	f := &fixture{stableSince: noon.Add(-time.Hour)}
 
 	o := etcdtest.Cluster(4)
-	o.Endpoints[3].List.Members[3].Learner = true
+	o.Endpoints[3].MemberList.Members[3].Learner = true
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		e.Quota = 8 * gib
@@ -97,14 +97,14 @@ func newFixture() *fixture {
 		e.Status.Learner = i == 3
 		e.Status.RaftIndex = 9000
 		e.Status.RaftAppliedIndex = 9000
-		e.Process = etcd.Process{Started: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
+		e.Process = etcd.ProcessInfo{StartTime: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
 
 	f.RunContext = &remediate.RunContext{
-		Name:        "prod",
+		ClusterName: "prod",
 		Observation: o,
 		History:     fakeHistory{fixture: f},
-		Live:        rootCluster{},
+		Client:      rootCluster{},
 		Now:         func() time.Time { return noon },
 		Run:         &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
@@ -164,7 +164,7 @@ func runGuardTests(t *testing.T, tests []guardTest) {
 
 // verdict evaluates a guard the way the runner does.
 func (f *fixture) verdict(ctx context.Context, guard string) remediate.Verdict {
-	f.Observation.Join(nil, map[string]uint64{
+	f.Observation.DeriveMembers(nil, map[string]uint64{
 		"https://m1:2379": 1,
 		"https://m2:2379": 2,
 		"https://m3:2379": 3,
@@ -181,7 +181,7 @@ func (f *fixture) refusal(ctx context.Context, guard string) (reason string, aft
 	if v.Verdict == remediate.VerdictAllow {
 		return "", 0
 	}
-	return v.Reason, v.Ends
+	return v.Reason, v.RetryAfter
 }
 
 // TestAllow checks that every guard allows every kind of change in a healthy cluster.
@@ -224,11 +224,11 @@ func TestIncomplete(t *testing.T) {
 	}{
 		"no observation": {change: func(f *fixture) { f.Observation = &etcd.Observation{} }, want: clusterGuards},
 		"no member list": {
-			change: func(f *fixture) { f.forEachEndpoint(func(e *etcd.EndpointState) { e.List = nil }) },
+			change: func(f *fixture) { f.forEachEndpoint(func(e *etcd.EndpointState) { e.MemberList = nil }) },
 			want:   clusterGuards,
 		},
 		"no voters": {
-			change: func(f *fixture) { f.endpoint(1).List.Members = f.endpoint(1).List.Members[3:] },
+			change: func(f *fixture) { f.endpoint(1).MemberList.Members = f.endpoint(1).MemberList.Members[3:] },
 			want:   clusterGuards,
 		},
 		"a dead voter":   {change: func(f *fixture) { f.fail(3) }, want: []string{"health"}},
@@ -238,7 +238,7 @@ func TestIncomplete(t *testing.T) {
 			want:   []string{"stable", "defragmenting", "clock"},
 		},
 		"no start time": {
-			change: func(f *fixture) { f.endpoint(3).Process.Started = time.Time{} },
+			change: func(f *fixture) { f.endpoint(3).Process.StartTime = time.Time{} },
 			want:   []string{"stable", "defragmenting", "clock"},
 		},
 		"no Date header": {
@@ -341,7 +341,7 @@ func TestLimits(t *testing.T) {
 			guard: "paused",
 			name:  "by an operator",
 			change: func(f *fixture) {
-				f.Ledger.Paused = noon
+				f.Ledger.PausedAt = noon
 				f.Ledger.PausedBy = "ann"
 			},
 			want: "paused by ann since 2026-11-24T12:00:00Z; to continue, run etcd_remediator resume",
@@ -349,7 +349,7 @@ func TestLimits(t *testing.T) {
 		{
 			guard:  "state",
 			name:   "damaged",
-			change: func(f *fixture) { f.Ledger.Fault = errors.New("damaged") },
+			change: func(f *fixture) { f.Ledger.StateErr = errors.New("damaged") },
 			want:   "state cannot be read or written: damaged",
 		},
 
@@ -393,8 +393,8 @@ func TestLimits(t *testing.T) {
 			name:  "open",
 			change: func(f *fixture) {
 				pastRuns(30*hour, 40*hour)(f)
-				f.Ledger.Runs[0].Steps[0].Estimate = 100
-				f.Ledger.Runs[1].Steps[0].Estimate = 100
+				f.Ledger.Runs[0].Steps[0].EstimatedReclaimBytes = 100
+				f.Ledger.Runs[1].Steps[0].EstimatedReclaimBytes = 100
 			},
 			want: "the last 2 runs had almost no effect",
 		},
@@ -477,7 +477,7 @@ func TestCluster(t *testing.T) {
 
 	twoVoters := func(kind string) func(*fixture) {
 		return func(f *fixture) {
-			f.endpoint(1).List.Members = f.endpoint(1).List.Members[:2]
+			f.endpoint(1).MemberList.Members = f.endpoint(1).MemberList.Members[:2]
 			f.step.Action = kind
 		}
 	}
@@ -498,7 +498,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "members",
 			name:   "never started",
-			change: func(f *fixture) { f.endpoint(1).List.Members[2].Name = "" },
+			change: func(f *fixture) { f.endpoint(1).MemberList.Members[2].Name = "" },
 			want:   "member 3 was added but has never started",
 		},
 		{
@@ -542,7 +542,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "agreement",
 			name:   "two member lists",
-			change: func(f *fixture) { f.endpoint(3).List = &etcd.MemberList{ClusterID: 0xc} },
+			change: func(f *fixture) { f.endpoint(3).MemberList = &etcd.MemberList{ClusterID: 0xc} },
 			want:   "report different member lists",
 		},
 
@@ -679,7 +679,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "stable",
 			name:   "restarted member",
-			change: func(f *fixture) { f.endpoint(4).Process.Started = noon.Add(-5 * time.Minute) },
+			change: func(f *fixture) { f.endpoint(4).Process.StartTime = noon.Add(-5 * time.Minute) },
 			want:   "m4 was started 4m59s ago", // m4's clock may be a second behind
 			after:  5*time.Minute + time.Second,
 		},

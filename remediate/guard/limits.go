@@ -23,17 +23,17 @@ const (
 
 // checkPaused refuses while an operator has paused the remediator.
 func checkPaused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if l := c.Ledger; !l.Paused.IsZero() {
+	if l := c.Ledger; !l.PausedAt.IsZero() {
 		return remediate.Refuse("paused by %s since %s; to continue, run etcd_remediator resume (POST /-/resume)",
-			cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
+			cmp.Or(l.PausedBy, "an unknown user"), l.PausedAt.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
 
 // checkState refuses if runs cannot be stored, since every change must be recorded.
 func checkState(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if c.Ledger.Fault != nil {
-		return remediate.Refuse("state cannot be read or written: %v", c.Ledger.Fault)
+	if c.Ledger.StateErr != nil {
+		return remediate.Refuse("state cannot be read or written: %v", c.Ledger.StateErr)
 	}
 	return nil
 }
@@ -53,11 +53,11 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 	electionImpossible := leader == "" && c.Observation.NoSpace()
 	switch {
 	case err != nil:
-		return remediate.RefuseFor(shortRetryDelay, "the elected replica is unknown: %v", err)
+		return remediate.RefuseTemporarily(shortRetryDelay, "the elected replica is unknown: %v", err)
 	case isSelf, electionImpossible:
 		return nil
 	case leader == "":
-		return remediate.RefuseFor(shortRetryDelay,
+		return remediate.RefuseTemporarily(shortRetryDelay,
 			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write under election.prefix")
 	}
 
@@ -69,7 +69,7 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s",
 			leader, takeoverTime)
 	}
-	return remediate.RefuseFor(shortRetryDelay, "%s %s", StandbyReason, leader)
+	return remediate.RefuseTemporarily(shortRetryDelay, "%s %s", StandbyReason, leader)
 }
 
 // StandbyReason is the prefix of the refusal that a standby replica returns when it leaves an alert to the
@@ -89,7 +89,7 @@ func (o Options) checkWindow(_ context.Context, c *remediate.RunContext, _ *reme
 	nextMinute := now.Truncate(time.Minute).Add(time.Minute)
 	for next := nextMinute; next.Sub(now) < lookahead; next = next.Add(time.Minute) {
 		if o.inWindow(next) {
-			return remediate.RefuseFor(next.Sub(now), "outside the time windows; the next one opens at %s",
+			return remediate.RefuseTemporarily(next.Sub(now), "outside the time windows; the next one opens at %s",
 				next.UTC().Format(time.RFC3339))
 		}
 	}
@@ -103,7 +103,7 @@ func (o Options) inWindow(t time.Time) bool {
 
 // checkBreaker refuses after consecutive runs that had almost no effect.
 func checkBreaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
+	if why := c.Ledger.BreakerOpenReason(c.ClusterName, c.Policy.BudgetKey()); why != "" {
 		return remediate.Refuse("the circuit breaker is open: %s; find the cause, then run etcd_remediator resume (POST /-/resume)",
 			why)
 	}
@@ -112,14 +112,14 @@ func checkBreaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step)
 
 // checkCooldown refuses until the policy's cooldown has passed since the last run that changed the cluster.
 func checkCooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), time.Time{})
+	runs := c.Ledger.RunTimes(c.ClusterName, c.Policy.BudgetKey(), time.Time{})
 	if len(runs) == 0 || ignoresCooldown(c.Run) {
 		return nil
 	}
 
 	last := runs[len(runs)-1]
 	if left := last.Add(c.Policy.Cooldown).Sub(c.Now()); left > 0 {
-		return remediate.RefuseFor(left,
+		return remediate.RefuseTemporarily(left,
 			"the last run finished at %s, and the cooldown of %s has %s left; "+
 				"to act sooner, start a manual run with --ignore-cooldown",
 			last.UTC().Format(time.RFC3339), c.Policy.Cooldown, round(left))
@@ -140,12 +140,12 @@ func checkBudget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 	}
 
 	now := c.Now()
-	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), now.Add(-day))
+	runs := c.Ledger.RunTimes(c.ClusterName, c.Policy.BudgetKey(), now.Add(-day))
 
 	earlierRunsUnknown := now.Sub(c.Ledger.Since) < day
 	if earlierRunsUnknown && len(runs) > 0 && !ignoresCooldown(c.Run) {
 		if left := c.Ledger.Since.Add(c.Policy.Cooldown).Sub(now); left > 0 {
-			return remediate.RefuseFor(left,
+			return remediate.RefuseTemporarily(left,
 				"earlier runs are unknown, so only one run is allowed until the first cooldown of %s has passed; "+
 					"to act sooner, start a manual run with --ignore-cooldown",
 				c.Policy.Cooldown)
@@ -156,7 +156,7 @@ func checkBudget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 		// runs is sorted oldest first, so the count drops below the limit once blockingRun is a day old.
 		blockingRun := runs[len(runs)-limit]
 		left := blockingRun.Add(day).Sub(now)
-		return remediate.RefuseFor(left,
+		return remediate.RefuseTemporarily(left,
 			"%d of %d runs have been used in the last 24 hours (max_runs_per_day, --max-runs-per-day); the next run is allowed in %s",
 			len(runs), limit, round(left))
 	}

@@ -45,7 +45,7 @@ func TestOutage(t *testing.T) {
 			guard:  "voters",
 			name:   "two voters",
 			want:   remediate.VerdictAllow,
-			change: func(f *fixture) { f.endpoint(1).List.Members = f.endpoint(1).List.Members[:2] },
+			change: func(f *fixture) { f.endpoint(1).MemberList.Members = f.endpoint(1).MemberList.Members[:2] },
 		},
 		{
 			guard:  "lag",
@@ -87,7 +87,7 @@ func TestOutage(t *testing.T) {
 			guard:  "clock",
 			name:   "no metrics",
 			want:   remediate.VerdictAllow,
-			change: func(f *fixture) { f.endpoint(3).Process = etcd.Process{} },
+			change: func(f *fixture) { f.endpoint(3).Process = etcd.ProcessInfo{} },
 		},
 		{
 			guard:  "version",
@@ -151,7 +151,7 @@ func TestOutage(t *testing.T) {
 			guard:  "paused",
 			name:   "by an operator",
 			want:   remediate.VerdictRefuse,
-			change: func(f *fixture) { f.Ledger.Paused = noon },
+			change: func(f *fixture) { f.Ledger.PausedAt = noon },
 		},
 		{
 			guard:  "corrupt",

@@ -45,7 +45,7 @@ func checkPermission(ctx context.Context, c *remediate.RunContext, _ *remediate.
 		return nil
 	}
 
-	if err := c.Live.MayDefragment(ctx, m.URL); err != nil {
+	if err := c.Client.MayDefragment(ctx, m.URL); err != nil {
 		return remediate.Refuse("the etcd user needs the root role (etcdctl user grant-role USER root): %v", err)
 	}
 	return nil
@@ -100,7 +100,7 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 	}
 
 	used := float64(m.Status.DBInUse)
-	nearQuota := m.Quota > 0 && used > remediate.DisarmBelow*float64(m.Quota)
+	nearQuota := m.Quota > 0 && used > remediate.DisarmThresholdRatio*float64(m.Quota)
 	if nearQuota {
 		return remediate.Refuse("%s uses %s of its quota of %s, and defragmenting will not change that; delete keys or raise the quota",
 			m.DisplayName(), display.Size(used), display.Size(float64(m.Quota)))
@@ -111,7 +111,7 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 // checkDisarm requires every reachable database to be well below the lowest quota. If a database is just below
 // the quota or the quota is unknown, a manual run gets a warning instead of a refusal.
 func checkDisarm(c *remediate.RunContext, s *remediate.Step) error {
-	reachable := c.Observation.Reachable()
+	reachable := c.Observation.ReachableMembers()
 
 	var warning error
 	quotaUnknown := slices.ContainsFunc(reachable, func(m etcd.MemberState) bool { return m.Quota == 0 })
@@ -134,12 +134,12 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) error {
 
 		// For a tentative step, the current size does not matter, because earlier steps will reduce it.
 		usedRatio := float64(m.Status.DBSize) / float64(quota)
-		if usedRatio < remediate.DisarmBelow || s.Tentative {
+		if usedRatio < remediate.DisarmThresholdRatio || s.Tentative {
 			continue
 		}
 
 		problem := fmt.Sprintf("the database of %s is %s, which is at least %g%% of the quota of %s",
-			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(quota))
+			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmThresholdRatio, display.Size(quota))
 		if usedRatio >= 1 || !c.Run.Manual() {
 			return remediate.Refuse("%s; %s", problem, fullDatabaseAdvice(m))
 		}
@@ -170,7 +170,7 @@ const (
 // member on which it was measured. The rate is 0 if the run has no measurement yet.
 func slowestDefragRate(run *remediate.Run) (rate float64, member string) {
 	for _, s := range run.Steps {
-		if s.Action != remediate.StepDefrag || !s.Done() {
+		if s.Action != remediate.StepDefrag || !s.Succeeded() {
 			continue
 		}
 		seconds := s.FinishedAt.Sub(s.StartedAt).Seconds()
@@ -240,13 +240,13 @@ func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.
 		return nil
 	}
 
-	prefix, err := events.FindPrefix(ctx, c.Keys(m.URL), c.Policy)
+	prefix, err := events.FindPrefix(ctx, c.KeyReader(m.URL), c.Policy)
 	if err != nil {
 		return err
 	}
 
 	cursor := events.NewCursor(prefix, 0)
-	keys, err := cursor.Next(ctx, c.Keys(m.URL))
+	keys, err := cursor.Next(ctx, c.KeyReader(m.URL))
 	if err != nil || len(keys) == 0 {
 		return err
 	}
@@ -268,7 +268,7 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 	}
 
 	willTakeSnapshot := s.Tentative && c.SnapshotStore() != nil
-	tookSnapshot := c.Run.Last(remediate.StepSnapshot) != nil
+	tookSnapshot := c.Run.LastSuccessfulStep(remediate.StepSnapshot) != nil
 	if willTakeSnapshot || tookSnapshot {
 		return nil
 	}
@@ -292,7 +292,7 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 
 // checkSnapshotStore refuses to write a snapshot that its store would ignore or that would fill the disk.
 func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	if c.Rescues() && c.RescueDirectory() != "" {
+	if c.IsRescue() && c.RescueDirectory() != "" {
 		return checkRescueDirectory(c, s)
 	}
 
@@ -300,14 +300,14 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 	if destination == nil {
 		return remediate.Refuse("cluster %s has no backup store whose path is a directory; "+
 			"add one to the backups section or use --backup.path",
-			c.Name)
+			c.ClusterName)
 	}
 	settings := destination.Config
 	dir := settings.Directory()
 
 	if matches, _ := path.Match(settings.Pattern, c.SnapshotName()); !matches {
 		return remediate.Refuse("store %s would ignore files named %s-TIME.db because its pattern is %q",
-			settings.Name, c.Name, settings.Pattern)
+			settings.Name, c.ClusterName, settings.Pattern)
 	}
 	if err := unix.Access(dir, unix.W_OK); err != nil {
 		return remediate.Refuse("cannot write a snapshot to %s: %v", dir, err)
@@ -340,7 +340,7 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 
 	size := s.BeforeBytes
 	if s.Tentative { // the step has no size yet, so assume the largest database
-		for _, m := range c.Observation.Reachable() {
+		for _, m := range c.Observation.ReachableMembers() {
 			size = max(size, m.Status.DBSize)
 		}
 	}

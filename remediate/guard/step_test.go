@@ -268,7 +268,7 @@ func TestSnapshot(t *testing.T) {
 			f.Now = time.Now
 			f.Backups = stores
 			f.Observation.At = time.Now()
-			f.endpoint(1).List.Members[3].ID = snapshotMember
+			f.endpoint(1).MemberList.Members[3].ID = snapshotMember
 			change(f)
 		}
 	}
@@ -320,7 +320,7 @@ func TestSnapshot(t *testing.T) {
 		{
 			guard:  "snapshot",
 			name:   "members belong to another cluster",
-			change: pruning(func(f *fixture) { f.endpoint(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)),
+			change: pruning(func(f *fixture) { f.endpoint(1).MemberList.Members[3].ID = 4 }, newStore(t, time.Hour, false)),
 			want:   "other_cluster",
 		},
 		{
@@ -361,7 +361,7 @@ func TestSnapshotList(t *testing.T) {
 	f.Policy.RequireSnapshot = 24 * time.Hour
 	f.Backups = []*backup.Store{store}
 	f.Observation.At = time.Now()
-	f.endpoint(1).List.Members[3].ID = snapshotMember
+	f.endpoint(1).MemberList.Members[3].ID = snapshotMember
 	f.Now = func() time.Time { return now }
 
 	canceledCtx, cancel := context.WithCancel(t.Context())

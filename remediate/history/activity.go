@@ -39,7 +39,7 @@ func (a *activity) add(o *etcd.Observation) {
 // isBusy reports whether, between two observations, the cluster was compacted or defragmented or had many
 // keys deleted.
 func isBusy(before, now *etcd.Observation) bool {
-	for _, m := range now.Reachable() {
+	for _, m := range now.ReachableMembers() {
 		was, _ := before.Member(m.ID)
 		noise := m.Status.DBSize / 100 // ignore changes of up to 1%
 		compacted := m.Status.DBInUse < was.Status.DBInUse-noise

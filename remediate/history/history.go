@@ -62,7 +62,7 @@ func New(o Options) *History {
 	return &History{
 		options:   o,
 		clocks:    func() clocks { return clocks{wall: time.Now(), uptime: time.Since(start)} },
-		stability: stability{maintained: map[uint64]*clocks{}},
+		stability: stability{maintenanceEndedAt: map[uint64]*clocks{}},
 		revisions: revisions{cluster: o.Cluster, store: o.Store},
 		activity:  activity{latest: &etcd.Observation{}},
 	}
@@ -77,7 +77,7 @@ func (h *History) Run(ctx context.Context) {
 		o := h.options.Observe(ctx, 0)
 		if v := newView(o); h.needsRestoreCheck(&v, h.clocks()) {
 			// Observe again, this time including the members' start times, to rule out a restore.
-			o = h.options.Observe(ctx, etcd.Processes|etcd.FailFast)
+			o = h.options.Observe(ctx, etcd.WithProcessInfo|etcd.FailFast)
 		}
 		if ctx.Err() != nil { // the observation is incomplete
 			return
@@ -124,8 +124,8 @@ func (h *History) Observed() bool {
 	return h.stability.event != ""
 }
 
-// Stable implements remediate.History.
-func (h *History) Stable() (since time.Time, last string) {
+// StableSince implements remediate.History.
+func (h *History) StableSince() (since time.Time, last string) {
 	now := h.clocks()
 
 	h.mu.Lock()
@@ -134,9 +134,9 @@ func (h *History) Stable() (since time.Time, last string) {
 	return h.stability.stable(now)
 }
 
-// Changed implements remediate.History. It returns an empty string for an unusable observation because
+// DescribeChange implements remediate.History. It returns an empty string for an unusable observation because
 // other guards report what is wrong in that case.
-func (h *History) Changed(o *etcd.Observation) string {
+func (h *History) DescribeChange(o *etcd.Observation) string {
 	v := newView(o)
 
 	h.mu.Lock()
@@ -160,17 +160,17 @@ func (h *History) ExpectLeader(member uint64) {
 	h.stability.expectedAt = now
 }
 
-// Maintain implements remediate.History. The returned function may be called more than once.
-func (h *History) Maintain(member uint64) (done func()) {
+// BeginMaintenance implements remediate.History. The returned function may be called more than once.
+func (h *History) BeginMaintenance(member uint64) (done func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.stability.maintained[member] = nil // no end time yet
+	h.stability.maintenanceEndedAt[member] = nil // no end time yet
 	return sync.OnceFunc(func() {
 		now := h.clocks()
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.stability.maintained[member] = &now
+		h.stability.maintenanceEndedAt[member] = &now
 	})
 }
 

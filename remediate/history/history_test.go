@@ -56,7 +56,7 @@ func cluster() *etcd.Observation {
 					RaftAppliedIndex: 9000,
 					Revision:         1000,
 				},
-				Process: etcd.Process{Started: start.Add(-90 * time.Minute)},
+				Process: etcd.ProcessInfo{StartTime: start.Add(-90 * time.Minute)},
 			},
 		})
 	}
@@ -116,7 +116,7 @@ func (f *fixture) write(n int64) {
 // not stable. It returns the description of the last change.
 func (f *fixture) wantStable(want time.Duration) (last string) {
 	f.Helper()
-	since, last := f.history.Stable()
+	since, last := f.history.StableSince()
 	switch {
 	case since.IsZero() && want >= 0:
 		f.Errorf("not stable (%s), want stable for %s", last, want)
@@ -175,12 +175,12 @@ func TestRun(t *testing.T) {
 
 		cancel()
 		<-done
-		if since, last := h.Stable(); time.Since(since) != 22*time.Second {
+		if since, last := h.StableSince(); time.Since(since) != 22*time.Second {
 			t.Errorf("stable since %s (%s)", since, last)
 		}
 
 		time.Sleep(maxGap + time.Second)
-		if since, last := h.Stable(); !since.IsZero() {
+		if since, last := h.StableSince(); !since.IsZero() {
 			t.Errorf("stable without an observation for longer than maxGap: %s", last)
 		}
 	})

@@ -15,7 +15,7 @@ import (
 // restart sets every voter's process start time. The zero time means that the start time is unknown.
 func (f *fixture) restart(at time.Time) {
 	for i := range f.observation.Members {
-		f.observation.Members[i].Process.Started = at
+		f.observation.Members[i].Process.StartTime = at
 	}
 }
 

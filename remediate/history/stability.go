@@ -20,13 +20,13 @@ const (
 
 // view is the part of an observation that the history needs.
 type view struct {
-	problem      string // why the observation is unusable; empty if it is usable
-	clusterID    uint64
-	members      string            // fingerprint of the member list
-	names        map[uint64]string // by member ID
-	versions     map[uint64]string // by member ID, for the members that respond
-	unresponsive []uint64          // voters that do not respond
-	quorum       bool              // whether a majority of the voters responded
+	problem               string // why the observation is unusable; empty if it is usable
+	clusterID             uint64
+	memberListFingerprint string            // fingerprint of the member list
+	names                 map[uint64]string // by member ID
+	versions              map[uint64]string // by member ID, for the members that respond
+	unresponsive          []uint64          // voters that do not respond
+	quorum                bool              // whether a majority of the voters responded
 
 	// The remaining fields summarize the voters that respond.
 	leader      uint64    // 0 if they disagree
@@ -43,8 +43,8 @@ func newView(o *etcd.Observation) view {
 	switch {
 	case o == nil:
 		return view{problem: "the cluster was not observed"}
-	case o.ListErr != nil:
-		return view{problem: o.ListErr.Error()}
+	case o.MemberListErr != nil:
+		return view{problem: o.MemberListErr.Error()}
 	case len(o.Voters()) == 0:
 		return view{problem: "the member list has no voters"}
 	}
@@ -70,7 +70,7 @@ func newView(o *etcd.Observation) view {
 		v.addVoter(m, responding == 1)
 	}
 
-	v.members = list.Fingerprint()
+	v.memberListFingerprint = list.Fingerprint()
 	v.quorum = responding >= etcd.QuorumSize(len(o.Voters()))
 
 	// Without a leader, some members cannot report the member list, which looks like a disagreement.
@@ -99,8 +99,8 @@ func (v *view) addVoter(m etcd.MemberState, first bool) {
 	v.index = max(v.index, s.RaftIndex)
 	v.applied = min(v.applied, s.RaftAppliedIndex)
 
-	if m.ProcessErr == nil && !m.Process.Started.IsZero() {
-		started := m.Process.Started.Add(-m.Process.SkewMin) // convert to the local clock
+	if m.ProcessErr == nil && !m.Process.StartTime.IsZero() {
+		started := m.Process.StartTime.Add(-m.Process.SkewMin) // convert to the local clock
 		if v.started.IsZero() || started.Before(v.started) {
 			v.started = started
 		}
@@ -115,9 +115,9 @@ type stability struct {
 	event       string  // last change
 	eventAt     clocks  // time of the last change
 
-	expectedLeader uint64 // the leader that this process has requested
-	expectedAt     clocks
-	maintained     map[uint64]*clocks // end of maintenance, by member ID; nil while in progress
+	expectedLeader     uint64 // the leader that this process has requested
+	expectedAt         clocks
+	maintenanceEndedAt map[uint64]*clocks // end of maintenance, by member ID; nil while in progress
 }
 
 // add compares an observation with the previous observation. It returns a description of what has changed,
@@ -203,7 +203,7 @@ func (s *stability) markUnstable(event string, now clocks) (change string) {
 // mayBeUnresponsive reports whether a member is under maintenance or finished maintenance within the last
 // recoveryTime.
 func (s *stability) mayBeUnresponsive(member uint64, now clocks) bool {
-	finished, ok := s.maintained[member]
+	finished, ok := s.maintenanceEndedAt[member]
 	if !ok {
 		return false
 	}
@@ -219,7 +219,7 @@ func (s *stability) change(v *view) string {
 		return ""
 	case v.clusterID != was.clusterID:
 		return "the cluster ID changed"
-	case v.members != was.members:
+	case v.memberListFingerprint != was.memberListFingerprint:
 		return "the member list changed"
 	}
 

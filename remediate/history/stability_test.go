@@ -14,7 +14,7 @@ import (
 // unstable tells wantStable to expect an unstable cluster.
 const unstable = -1
 
-// TestStable checks that a change restarts the stable period and that Changed describes the change before
+// TestStable checks that a change restarts the stable period and that DescribeChange describes the change before
 // the next periodic observation. Each case is keyed by the expected description.
 func TestStable(t *testing.T) {
 	for want, change := range map[string]func(*fixture){
@@ -29,7 +29,7 @@ func TestStable(t *testing.T) {
 		f.observeFor(10 * time.Minute)
 
 		change(f)
-		got := f.history.Changed(f.observation)
+		got := f.history.DescribeChange(f.observation)
 		unexpectedChange := want == "" && got != ""
 		if unexpectedChange || !strings.HasPrefix(got, want) {
 			t.Errorf("changed: %q, want %q", got, want)
@@ -69,7 +69,7 @@ func TestUnstable(t *testing.T) {
 			want:    noLeader,
 		},
 		"no member list": {
-			problem: func(f *fixture) { f.observation.ListErr = errors.New("no list") },
+			problem: func(f *fixture) { f.observation.MemberListErr = errors.New("no list") },
 			want:    "no list",
 		},
 		"empty list": {
@@ -80,9 +80,9 @@ func TestUnstable(t *testing.T) {
 		"unknown member": {
 			problem: func(f *fixture) {
 				f.observation.Endpoints = []etcd.EndpointState{{
-					Endpoint: etcd.Endpoint{URL: "https://x:2379"},
-					List:     &etcd.MemberList{},
-					Status:   etcd.Status{MemberID: 9},
+					Endpoint:   etcd.Endpoint{URL: "https://x:2379"},
+					MemberList: &etcd.MemberList{},
+					Status:     etcd.Status{MemberID: 9},
 				}}
 			},
 			want: "https://x:2379 is served by member 9",
@@ -143,7 +143,7 @@ func TestExpectLeader(t *testing.T) {
 		change func(*fixture)
 		stable bool
 
-		// checkChanged is true if Changed must report nothing before the next periodic observation.
+		// checkChanged is true if DescribeChange must report nothing before the next periodic observation.
 		checkChanged bool
 	}{
 		"expected leader is elected": {change: func(f *fixture) { f.elect(2) }, stable: true, checkChanged: true},
@@ -209,12 +209,12 @@ func TestExpectLeader(t *testing.T) {
 
 		f.history.ExpectLeader(2)
 		test.change(f)
-		if got := f.history.Changed(f.observation); test.checkChanged && got != "" {
+		if got := f.history.DescribeChange(f.observation); test.checkChanged && got != "" {
 			t.Errorf("the expected leader counts as a change: %s", got)
 		}
 
 		f.observe(defaultInterval)
-		since, last := f.history.Stable()
+		since, last := f.history.StableSince()
 		stableThroughout := since.Equal(start.Add(defaultInterval)) // the time of the first observation
 		if stableThroughout != test.stable {
 			t.Errorf("%s: stable since %s (%s)", name, since, last)
@@ -230,7 +230,7 @@ func TestMaintain(t *testing.T) {
 		f.observation.Members = f.observation.Members[:members]
 		f.observeFor(10 * time.Minute)
 
-		done := f.history.Maintain(1)
+		done := f.history.BeginMaintenance(1)
 		f.stopMember(1)
 		f.observeFor(2 * time.Minute)
 
@@ -254,14 +254,14 @@ func TestMaintain(t *testing.T) {
 		f := newFixture(t)
 		f.observeFor(10 * time.Minute)
 
-		f.history.Maintain(2)
+		f.history.BeginMaintenance(2)
 		f.stopMember(2)
 		f.observe(defaultInterval)
 
 		f.startMember(2)
 		change(f)
 		f.observe(defaultInterval)
-		if _, last := f.history.Stable(); !strings.HasPrefix(last, want) {
+		if _, last := f.history.StableSince(); !strings.HasPrefix(last, want) {
 			t.Errorf("last change: %q, want %q", last, want)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// AlertAge is how long an alert counts as firing without another notification.
-	AlertAge = 6 * time.Hour
+	// AlertTTL is how long an alert counts as firing without another notification.
+	AlertTTL = 6 * time.Hour
 	// maxFiring is the maximum number of Alertmanager alerts tracked per policy and cluster.
 	maxFiring = 100
 	// alertKeySeparator separates the policy from the cluster in a stored alert's key.
@@ -80,7 +80,7 @@ func loadAlert(tx *bbolt.Tx, key []byte, now time.Time) (*Alert, error) {
 	}
 
 	// Expire old entries because the notification that resolved them may have been lost.
-	maps.DeleteFunc(alert.Firing, func(_ string, at time.Time) bool { return now.Sub(at) >= AlertAge })
+	maps.DeleteFunc(alert.Firing, func(_ string, at time.Time) bool { return now.Sub(at) >= AlertTTL })
 	return alert, nil
 }
 
@@ -162,7 +162,7 @@ func (s *State) Alert(policy, cluster string) (a Alert, firing bool) {
 	if err != nil {
 		s.log.Error("cannot read an alert", "policy", policy, "cluster", cluster, "err", err)
 	}
-	return a, err == nil && s.now().Sub(a.NotifiedAt) < AlertAge
+	return a, err == nil && s.now().Sub(a.NotifiedAt) < AlertTTL
 }
 
 // Alerts returns the firing alerts, sorted by policy and cluster.
@@ -174,7 +174,7 @@ func (s *State) Alerts() []Alert {
 	var firing []Alert
 	err := s.db.View(func(tx *bbolt.Tx) error {
 		return each(tx, alertsBucket, func(_ string, a *Alert) {
-			if s.now().Sub(a.NotifiedAt) < AlertAge {
+			if s.now().Sub(a.NotifiedAt) < AlertTTL {
 				firing = append(firing, *a)
 			}
 		})

@@ -24,12 +24,12 @@ const (
 )
 
 // changedNothing reports whether a run has finished without changing anything.
-func changedNothing(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
+func changedNothing(r *remediate.Run) bool { return r.Ended() && !r.HasStartedChanges() }
 
 // PutRun implements remediate.State. It stores a copy, so the caller may keep modifying the run.
 func (s *State) PutRun(run *remediate.Run) error {
 	// A read-only state keeps runs in memory but rejects any run that is changing a cluster.
-	isChanging := run.Applied() && !run.Ended()
+	isChanging := run.HasStartedChanges() && !run.Ended()
 	readOnly := s.db == nil && !s.inMemory
 	if readOnly && isChanging {
 		return s.readOnlyError()
@@ -115,7 +115,7 @@ func sameKind(a, b *remediate.Run) bool {
 	if changedNothing(a) || changedNothing(b) {
 		return changedNothing(a) && changedNothing(b)
 	}
-	return a.Cluster == b.Cluster && a.Account() == b.Account()
+	return a.Cluster == b.Cluster && a.BudgetKey() == b.BudgetKey()
 }
 
 // Runs returns all runs, newest first. The caller must not modify them.
@@ -190,14 +190,14 @@ func (s *State) CorrectTimes() {
 	}
 
 	s.mu.RLock()
-	inFuture := s.meta.Since.After(now) || s.meta.Resumed.After(now)
+	inFuture := s.meta.Since.After(now) || s.meta.ResumedAt.After(now)
 	s.mu.RUnlock()
 
 	if inFuture && s.db != nil {
 		// If the update fails, the next call retries.
 		_ = s.updateMeta(func(m *meta) {
 			m.Since = earlier(m.Since, now)
-			m.Resumed = earlier(m.Resumed, now)
+			m.ResumedAt = earlier(m.ResumedAt, now)
 		})
 	}
 }

@@ -56,10 +56,10 @@ var (
 
 // meta holds the state that is not specific to any cluster.
 type meta struct {
-	Since    time.Time `json:"since"`               // when the file was created
-	Paused   time.Time `json:"paused,omitzero"`     // zero if not paused
-	PausedBy string    `json:"paused_by,omitempty"` // who paused the remediator
-	Resumed  time.Time `json:"resumed,omitzero"`    // circuit breakers ignore the runs before this time
+	Since     time.Time `json:"since"`               // when the file was created
+	PausedAt  time.Time `json:"paused,omitzero"`     // zero if not paused
+	PausedBy  string    `json:"paused_by,omitempty"` // who paused the remediator
+	ResumedAt time.Time `json:"resumed,omitzero"`    // circuit breakers ignore the runs before this time
 }
 
 // State is the remediator's persistent state. It is safe for concurrent use.
@@ -371,8 +371,8 @@ func each[T any](tx *bbolt.Tx, bucket []byte, f func(key string, value *T)) erro
 func (s *State) Pause(by string) error {
 	s.log.Warn("remediation paused", "by", by)
 	return s.updateMeta(func(m *meta) {
-		if m.Paused.IsZero() {
-			m.Paused = s.now()
+		if m.PausedAt.IsZero() {
+			m.PausedAt = s.now()
 			m.PausedBy = by
 		}
 	})
@@ -382,9 +382,9 @@ func (s *State) Pause(by string) error {
 func (s *State) Resume(by string) error {
 	s.log.Warn("remediation resumed", "by", by)
 	return s.updateMeta(func(m *meta) {
-		m.Paused = time.Time{}
+		m.PausedAt = time.Time{}
 		m.PausedBy = ""
-		m.Resumed = s.now()
+		m.ResumedAt = s.now()
 	})
 }
 
@@ -416,12 +416,12 @@ func (s *State) Ledger() remediate.Ledger {
 	defer s.mu.RUnlock()
 
 	return remediate.Ledger{
-		Runs:     s.runs,
-		Since:    s.meta.Since,
-		Paused:   s.meta.Paused,
-		PausedBy: s.meta.PausedBy,
-		Resumed:  s.meta.Resumed,
-		Fault:    fault,
+		Runs:      s.runs,
+		Since:     s.meta.Since,
+		PausedAt:  s.meta.PausedAt,
+		PausedBy:  s.meta.PausedBy,
+		ResumedAt: s.meta.ResumedAt,
+		StateErr:  fault,
 	}
 }
 

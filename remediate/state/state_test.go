@@ -63,12 +63,12 @@ func putRun(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, rec
 	}
 	if reclaimed != noSteps {
 		r.Steps = []*remediate.Step{{
-			Action:      remediate.StepDefrag,
-			StartedAt:   at,
-			FinishedAt:  at,
-			BeforeBytes: 100,
-			AfterBytes:  100 - reclaimed,
-			Estimate:    100,
+			Action:                remediate.StepDefrag,
+			StartedAt:             at,
+			FinishedAt:            at,
+			BeforeBytes:           100,
+			AfterBytes:            100 - reclaimed,
+			EstimatedReclaimBytes: 100,
 		}}
 	}
 
@@ -180,7 +180,7 @@ func TestAlerts(t *testing.T) {
 	}
 
 	// Alert 2 expires without ever being resolved.
-	s.now = func() time.Time { return time.Now().Add(AlertAge) }
+	s.now = func() time.Time { return time.Now().Add(AlertTTL) }
 	accept("3", firing)
 	accept("3", resolved)
 	if all := s.Alerts(); len(all) > 0 {
@@ -207,11 +207,11 @@ func TestMeta(t *testing.T) {
 	if all := s.Samples("dev"); len(all) > 0 {
 		t.Errorf("samples of dev are %v, want none", all)
 	}
-	if l := s.Ledger(); l.Paused.IsZero() || l.PausedBy != "ann" || l.Since.Before(created) {
+	if l := s.Ledger(); l.PausedAt.IsZero() || l.PausedBy != "ann" || l.Since.Before(created) {
 		t.Errorf("unexpected ledger after a restart: %+v", l)
 	}
 
-	if err := s.Resume("ann"); err != nil || !s.Ledger().Paused.IsZero() || s.Ledger().Resumed.IsZero() {
+	if err := s.Resume("ann"); err != nil || !s.Ledger().PausedAt.IsZero() || s.Ledger().ResumedAt.IsZero() {
 		t.Errorf("after Resume: %v, %+v", err, s.Ledger())
 	}
 }

@@ -86,14 +86,14 @@ type Router struct {
 	Clusters     []string // names of the clusters in use
 	Policies     []config.Policy
 
-	// NeedsLabel requires alerts to carry ClusterLabel even if only one cluster is in use. It is set when
+	// RequireClusterLabel requires alerts to carry ClusterLabel even if only one cluster is in use. It is set when
 	// more clusters may be added.
-	NeedsLabel bool
-	// Invalid lists the clusters that are configured but cannot be used.
-	Invalid []string
-	// Leaving maps each removed cluster to the end of its grace period, during which its alerts are
+	RequireClusterLabel bool
+	// InvalidClusters lists the clusters that are configured but cannot be used.
+	InvalidClusters []string
+	// RemovedClusterDeadlines maps each removed cluster to the end of its grace period, during which its alerts are
 	// silently ignored.
-	Leaving map[string]time.Time
+	RemovedClusterDeadlines map[string]time.Time
 }
 
 // Match returns one entry for each policy that matches the alert and allows its cluster. If a policy matches
@@ -104,7 +104,7 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 	}
 
 	cluster := string(a.Labels[model.LabelName(r.ClusterLabel)])
-	labelIsOptional := len(r.Clusters) == 1 && !r.NeedsLabel
+	labelIsOptional := len(r.Clusters) == 1 && !r.RequireClusterLabel
 	if cluster == "" && labelIsOptional {
 		cluster = r.Clusters[0]
 	}
@@ -116,9 +116,9 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 		}
 
 		switch {
-		case slices.Contains(r.Invalid, cluster):
+		case slices.Contains(r.InvalidClusters, cluster):
 			problem = fmt.Sprintf("the configuration of cluster %s is invalid; see the status page", cluster)
-		case time.Now().Before(r.Leaving[cluster]):
+		case time.Now().Before(r.RemovedClusterDeadlines[cluster]):
 			// Alerts for a removed cluster keep arriving for a while, so don't report them as a problem.
 		case !slices.Contains(r.Clusters, cluster):
 			problem = fmt.Sprintf("the %s label is %.100q, but must be the name of a configured cluster; see alert_cluster_label",

@@ -124,7 +124,7 @@ func TestAgree(t *testing.T) {
 			name: "one member never started",
 			exporters: []change{func(o *etcd.Observation) {
 				unstarted := etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}}
-				o.Endpoints[0].List.Members = append(o.Endpoints[0].List.Members, unstarted)
+				o.Endpoints[0].MemberList.Members = append(o.Endpoints[0].MemberList.Members, unstarted)
 			}},
 			quorum:    "yes",
 			tolerance: "0",
@@ -133,7 +133,7 @@ func TestAgree(t *testing.T) {
 		{
 			name: "a learner",
 			exporters: []change{func(o *etcd.Observation) {
-				o.Endpoints[2].List.Members[2].Learner = true
+				o.Endpoints[2].MemberList.Members[2].Learner = true
 				o.Endpoints[2].Status.Learner = true
 				o.Endpoints[2].ReadErr = etcd.ErrLearner
 			}},
@@ -210,8 +210,8 @@ func TestAgree(t *testing.T) {
 			name: "etcd's grpc-proxy",
 			exporters: []change{func(o *etcd.Observation) {
 				o.Endpoints = o.Endpoints[:1]
-				o.Endpoints[0].List = nil
-				o.Endpoints[0].ListErr = context.DeadlineExceeded
+				o.Endpoints[0].MemberList = nil
+				o.Endpoints[0].MemberListErr = context.DeadlineExceeded
 			}},
 			fresh:     true,
 			quorum:    "yes",
@@ -227,7 +227,7 @@ func TestAgree(t *testing.T) {
 		{
 			name: "two member lists",
 			exporters: []change{func(o *etcd.Observation) {
-				o.Endpoints[2].List = &etcd.MemberList{ClusterID: 0xc, Members: o.Endpoints[0].List.Members[:2]}
+				o.Endpoints[2].MemberList = &etcd.MemberList{ClusterID: 0xc, Members: o.Endpoints[0].MemberList.Members[:2]}
 			}},
 			quorum:    "yes",
 			tolerance: "1",
@@ -287,15 +287,15 @@ func observe(change change, fresh bool) *etcd.Observation {
 	o := etcdtest.Cluster(3)
 	var lastList *etcd.MemberList
 	if !fresh {
-		lastList = new(*o.Endpoints[0].List)
+		lastList = new(*o.Endpoints[0].MemberList)
 	}
 
 	change(o)
-	o.Join(lastList, nil)
+	o.DeriveMembers(lastList, nil)
 
 	// Give every member an hour of uptime and an accurate clock so that neither affects the conclusions.
 	for i := range o.Members {
-		o.Members[i].Process = etcd.Process{Started: time.Now().Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
+		o.Members[i].Process = etcd.ProcessInfo{StartTime: time.Now().Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
 	return o
 }
@@ -354,7 +354,7 @@ func firstRefusal(t *testing.T, o *etcd.Observation) string {
 			continue
 		}
 
-		run := &remediate.RunContext{Name: "prod", Observation: o, Now: time.Now}
+		run := &remediate.RunContext{ClusterName: "prod", Observation: o, Now: time.Now}
 		if err := g.Check(t.Context(), run, &remediate.Step{}); err != nil {
 			return g.Name + ": " + err.Error()
 		}

@@ -120,11 +120,11 @@ func writeOldEvents(ctx context.Context, l *lab.Lab) error {
 	for i := range oldEvents {
 		name := fmt.Sprintf("job-%05d", i)
 		value, err := kubernetestest.Event(kubernetes.Event{
-			Namespace: "ci",
-			Name:      name,
-			Reason:    "BackOff",
-			Type:      strings.Repeat("x", 1600), // Two events fit into a page.
-			Changed:   time.Now().Add(-45 * time.Minute),
+			Namespace:     "ci",
+			Name:          name,
+			Reason:        "BackOff",
+			Type:          strings.Repeat("x", 1600), // Two events fit into a page.
+			LastTimestamp: time.Now().Add(-45 * time.Minute),
 		})
 		if err != nil {
 			return err

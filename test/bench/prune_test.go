@@ -116,11 +116,11 @@ func loadEvents(ctx context.Context, client *clientv3.Client, events, namespaces
 			var ops []clientv3.Op
 			for i := first; i < first+batch; i++ {
 				e := kubernetes.Event{
-					Namespace: fmt.Sprintf("team-%d", i%namespaces),
-					Name:      fmt.Sprintf("web-%d.17c", i),
-					Reason:    strings.Repeat("x", 100),
-					Component: "kubelet",
-					Changed:   time.Now().Add(-age),
+					Namespace:     fmt.Sprintf("team-%d", i%namespaces),
+					Name:          fmt.Sprintf("web-%d.17c", i),
+					Reason:        strings.Repeat("x", 100),
+					Component:     "kubelet",
+					LastTimestamp: time.Now().Add(-age),
 				}
 				value, err := kubernetestest.Event(e)
 				if err != nil {

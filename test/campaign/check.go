@@ -112,7 +112,7 @@ func (f *Facts) sender(request *Request) (run *remediate.Run, step *remediate.St
 	for _, r := range f.Runs[request.Remediator] {
 		for _, s := range r.Steps {
 			started := !s.StartedAt.IsZero() && !s.StartedAt.After(request.From)
-			finished := s.Done() && s.FinishedAt.Before(request.From) // a failed step's request may arrive late
+			finished := s.Succeeded() && s.FinishedAt.Before(request.From) // a failed step's request may arrive late
 			latest := step == nil || s.StartedAt.After(step.StartedAt)
 			awaitsCompaction := s.Action == remediate.StepWait &&
 				s.Member == request.Member &&
@@ -187,7 +187,7 @@ func (f *Facts) checkPlan(report Report, run *remediate.Run) {
 			allowed = phase.MoveLeader
 		case remediate.StepDefrag:
 			repeats := func(s *remediate.Step) bool {
-				return s.Done() && s.Action == step.Action && s.Phase == step.Phase && s.MemberID == step.MemberID
+				return s.Succeeded() && s.Action == step.Action && s.Phase == step.Phase && s.MemberID == step.MemberID
 			}
 			repeated := slices.ContainsFunc(run.Steps[:i], repeats)
 			allowed = allowed && slices.Contains(phase.Members, step.MemberID) && !repeated
@@ -314,7 +314,7 @@ func (f *Facts) checkRecords(report Report) {
 			invented := step.Action == remediate.StepDefrag && !executed[step]
 			miscounted := step.Action == remediate.StepPrune && deleted[step] != step.Keys
 			misreported := invented || miscounted
-			if step.Done() && misreported {
+			if step.Succeeded() && misreported {
 				report.add(recordsMatch, "step %+v does not match what etcd confirmed (%d keys deleted)", *step, deleted[step])
 			}
 		}

@@ -60,10 +60,10 @@ type load struct {
 func putEvent(namespace string, number int) clientv3.Op {
 	name := fmt.Sprintf("web-%06d", number)
 	value, err := kubernetestest.Event(kubernetes.Event{
-		Namespace: namespace,
-		Name:      name,
-		Reason:    strings.Repeat("x", reasonBytes),
-		Changed:   time.Now(),
+		Namespace:     namespace,
+		Name:          name,
+		Reason:        strings.Repeat("x", reasonBytes),
+		LastTimestamp: time.Now(),
 	})
 	if err != nil {
 		panic(err) // the event is valid

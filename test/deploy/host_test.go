@@ -14,8 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdops/etcdops/test/need"
 	"helm.sh/helm/v3/pkg/chart/loader"
+
+	"github.com/etcdops/etcdops/test/need"
 )
 
 var units = filepath.Join(root, "deploy", "systemd")

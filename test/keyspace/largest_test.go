@@ -57,7 +57,7 @@ func TestLargest(t *testing.T) {
 	t.Cleanup(cluster.Close)
 
 	begun := time.Now()
-	got, err := keyspace.Largest(t.Context(), cluster.Client(l.Endpoints()[0]), 0)
+	got, err := keyspace.LargestGroup(t.Context(), cluster.Client(l.Endpoints()[0]), 0)
 	check(err)
 	t.Logf("%s after %s; the listing gives %.3f", got, time.Since(begun), share)
 

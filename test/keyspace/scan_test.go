@@ -93,12 +93,12 @@ func compare(t *testing.T, client *clientv3.Client, api keyspace.API, c *keyspac
 	}
 	t.Logf("counted %d keys under %s with %d requests in %s", r.Keys, prefix, r.Requests, r.RequestTime)
 
-	got := map[string]int64{"": r.Leaf}
+	got := map[string]int64{"": r.LeafKeys}
 	for _, g := range r.Groups {
 		got[string(g.Name)] = g.Keys
 	}
-	if !maps.Equal(got, want) || r.Keys != listing.Count || r.Other != 0 {
+	if !maps.Equal(got, want) || r.Keys != listing.Count || r.OtherKeys != 0 {
 		t.Errorf("%d keys, %d others and %v under %s, want %d and %v",
-			r.Keys, r.Other, got, prefix, listing.Count, want)
+			r.Keys, r.OtherKeys, got, prefix, listing.Count, want)
 	}
 }

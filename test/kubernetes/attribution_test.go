@@ -227,14 +227,14 @@ func TestAPIServerAttribution(t *testing.T) {
 		var right, unknown, wrong int
 		for manager, changes := range a.writeRounds(t, member, kind.round) {
 			for _, change := range changes {
-				write := stored.Attribute(stored.Change{
+				write := stored.AttributeWrite(stored.Change{
 					Value:    change.Value,
 					Previous: change.Previous,
 					Created:  change.Created,
 					Deleted:  change.Deleted,
 				})
 				switch {
-				case write.Unknown != "":
+				case write.UnknownReason != "":
 					unknown++
 				case write.Writer == manager:
 					right++

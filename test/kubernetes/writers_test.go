@@ -42,7 +42,7 @@ func TestAPIServerWriters(t *testing.T) {
 	}
 
 	cluster := newEtcdCluster(t, w)
-	options := top.Options{Prefix: "/registry/configmaps/shop/", For: 3 * time.Second, Rows: 10, Output: "json"}
+	options := top.Options{Prefix: "/registry/configmaps/shop/", Duration: 3 * time.Second, Rows: 10, Output: "json"}
 
 	for round := range 20 {
 		var out bytes.Buffer
@@ -63,7 +63,7 @@ func TestAPIServerWriters(t *testing.T) {
 		for _, row := range rows {
 			got := 100 * float64(row.Writes) / float64(summary.Total.Writes)
 			want := shares[row.Name]
-			if math.Abs(got-want) > tolerance || row.Touches[0] != "configmaps in shop" {
+			if math.Abs(got-want) > tolerance || row.TopTargets[0] != "configmaps in shop" {
 				t.Errorf("round %d: %+v has %.1f%% of the writes, want %.1f%%", round, row, got, want)
 			}
 		}

@@ -120,7 +120,7 @@ func expectOneLeader(t *testing.T, all ...*candidate) {
 		for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
 			leaders := 0
 			for _, c := range all {
-				if c.Holds() {
+				if c.IsHeld() {
 					leaders++
 				}
 			}
@@ -143,7 +143,7 @@ func TestElection(t *testing.T) {
 	t.Parallel()
 	cluster := start(t, lab.Options{TLS: lab.Plain})
 	a := cluster.campaign("a")
-	awaitTrue(t, "a is the leader", a.Holds)
+	awaitTrue(t, "a is the leader", a.IsHeld)
 
 	b := cluster.campaign("b")
 	c := cluster.campaign("c")
@@ -152,12 +152,12 @@ func TestElection(t *testing.T) {
 
 	member := cluster.Member(cluster.leader())
 	must(t, member.Kill(), cluster.WaitReady(t.Context()), member.Restart(t.Context()))
-	awaitTrue(t, "a is still or again the leader", a.Holds)
+	awaitTrue(t, "a is still or again the leader", a.IsHeld)
 
 	a.kill()
-	awaitTrue(t, "b or c is the leader", func() bool { return b.Holds() || c.Holds() })
+	awaitTrue(t, "b or c is the leader", func() bool { return b.IsHeld() || c.IsHeld() })
 	leader, standby := b, c
-	if c.Holds() {
+	if c.IsHeld() {
 		leader, standby = c, b
 	}
 
@@ -166,12 +166,12 @@ func TestElection(t *testing.T) {
 	if left := cluster.keys(electionPrefix); len(left) != 1 {
 		t.Errorf("candidates after the leader has resigned: %v", left)
 	}
-	awaitTrue(t, "the last candidate is the leader", standby.Holds)
+	awaitTrue(t, "the last candidate is the leader", standby.IsHeld)
 
 	_, err := cluster.client().Delete(t.Context(), electionPrefix, clientv3.WithPrefix())
 	must(t, err)
 	awaitTrue(t, "the last candidate campaigns again", func() bool {
-		return len(cluster.keys(electionPrefix)) == 1 && standby.Holds()
+		return len(cluster.keys(electionPrefix)) == 1 && standby.IsHeld()
 	})
 
 	standby.stop()

@@ -114,10 +114,10 @@ func (c *cluster) fillWithPods(podBytes, eventBytes int) {
 func (c *cluster) newEvent(root, namespace string, number, bytes int) clientv3.Op {
 	c.t.Helper()
 	e := kubernetes.Event{
-		Namespace: namespace,
-		Name:      strconv.Itoa(number),
-		Reason:    strings.Repeat("x", bytes),
-		Changed:   time.Now(),
+		Namespace:     namespace,
+		Name:          strconv.Itoa(number),
+		Reason:        strings.Repeat("x", bytes),
+		LastTimestamp: time.Now(),
 	}
 	value, err := kubernetestest.Event(e)
 	must(c.t, err)

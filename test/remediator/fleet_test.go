@@ -246,8 +246,8 @@ func TestOtherEndpoints(t *testing.T) {
 	firstSampleAge := func(cluster string) time.Duration {
 		_, run := c.run("plan", "compact", "--cluster="+cluster, "--wait=0s", "--stable-for=0s", "--keep=1h")
 		checkRefusal(t, run, "keep", "revisions have been recorded for")
-		i := slices.IndexFunc(run.Guards, func(v remediate.Verdict) bool { return v.Guard == "keep" })
-		return time.Hour + time.Second - run.Guards[i].Ends
+		i := slices.IndexFunc(run.Verdicts, func(v remediate.Verdict) bool { return v.Guard == "keep" })
+		return time.Hour + time.Second - run.Verdicts[i].RetryAfter
 	}
 
 	minAge := time.Since(observed)

@@ -24,11 +24,11 @@ func (c *cluster) writeOldEvents(n int, reason string) (keys []string) {
 	c.t.Helper()
 	for i := range n {
 		e := kubernetes.Event{
-			Namespace: fmt.Sprintf("team-%d", i%7),
-			Name:      fmt.Sprintf("web-%d", i),
-			Reason:    reason,
-			Component: "kubelet",
-			Changed:   time.Now().Add(-2 * time.Hour),
+			Namespace:     fmt.Sprintf("team-%d", i%7),
+			Name:          fmt.Sprintf("web-%d", i),
+			Reason:        reason,
+			Component:     "kubelet",
+			LastTimestamp: time.Now().Add(-2 * time.Hour),
 		}
 		value, err := kubernetestest.Event(e)
 		must(c.t, err)

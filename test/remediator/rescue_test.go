@@ -216,7 +216,7 @@ func TestRescueWithStore(t *testing.T) {
 
 	must(t, c.FillToNoSpace(t.Context()), c.Member(1).Pause())
 	rescued := s.awaitNewestRun("a rescue without another notification", func(r remediate.Run) bool {
-		return r.Rescues() && r.Ended()
+		return r.IsRescue() && r.Ended()
 	})
 	if files := c.snapshots(); rescued.Outcome != remediate.Succeeded || len(files) != 2 || files[0] != regular {
 		t.Fatalf("%s: %s; files %q", rescued.Outcome, rescued.Reason, files)

@@ -111,7 +111,7 @@ func (c *cluster) terminateDuringStep(s *server, p *stallingProxy, signals int) 
 	s = c.startEnforcing()
 	runs := s.runs()
 	i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Interrupted })
-	if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != graceful {
+	if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Succeeded() != graceful {
 		t.Errorf("after %d signals: %+v", signals, runs[i])
 	}
 	s.retryUntil(remediate.Succeeded, remediate.NothingToDo) // the stalled member may have been the last in the plan

@@ -245,7 +245,7 @@ func hasStep(r remediate.Run, kind string) bool {
 // defragmentedMembers returns the members that a run has defragmented.
 func defragmentedMembers(r remediate.Run) (members []string) {
 	for _, s := range r.Steps {
-		if s.Action == remediate.StepDefrag && s.Done() {
+		if s.Action == remediate.StepDefrag && s.Succeeded() {
 			members = append(members, s.Member)
 		}
 	}

@@ -38,11 +38,11 @@ func (s *Stack) Flood(ctx context.Context, n int) error {
 		namespace := fmt.Sprintf("team-%02d", i%namespaces)
 		name := fmt.Sprintf("web-%07d", i)
 		value, err := kubernetestest.Event(kubernetes.Event{
-			Namespace: namespace,
-			Name:      name,
-			Reason:    "BackOff",
-			Component: "kubelet",
-			Changed:   time.Now(),
+			Namespace:     namespace,
+			Name:          name,
+			Reason:        "BackOff",
+			Component:     "kubelet",
+			LastTimestamp: time.Now(),
 		})
 		if err != nil {
 			return err

@@ -80,7 +80,7 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened boo
 	old := c.byName
 	next, allOpened := c.openChanged(ctx, cfg.Clusters, old)
 
-	for _, failed := range cfg.Failed {
+	for _, failed := range cfg.FailedClusters {
 		if !c.options.Shard.has(failed.Name) {
 			continue
 		}

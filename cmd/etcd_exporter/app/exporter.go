@@ -165,7 +165,7 @@ func (s *server) load() (*config.Config, error) {
 	}
 
 	// The loader does not open backup stores. If there is only one cluster, check its stores here.
-	hasSingleCluster := len(cfg.Clusters) == 1 && len(cfg.Failed) == 0 && len(cfg.ClusterFiles) == 0
+	hasSingleCluster := len(cfg.Clusters) == 1 && len(cfg.FailedClusters) == 0 && len(cfg.ClusterFiles) == 0
 	if hasSingleCluster {
 		if _, err := backup.Open(cfg.Clusters[0], slog.New(slog.DiscardHandler)); err != nil {
 			return nil, err

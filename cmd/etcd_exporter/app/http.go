@@ -94,7 +94,7 @@ func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
 	defer release()
 
 	if !ok { // a fleet's clusters are served at /probe
-		s.writeMetrics(w, r, s.registry, configValid(s.clusters.list()...))
+		s.writeMetrics(w, r, s.registry, configValidGatherer(s.clusters.list()...))
 		return
 	}
 	s.scrape(w, r, c, nil, s.registry)
@@ -126,7 +126,7 @@ func (s *server) probe(w http.ResponseWriter, r *http.Request) {
 func (s *server) scrape(
 	w http.ResponseWriter, r *http.Request, c cluster, only []string, others ...prometheus.Gatherer,
 ) {
-	others = append(others, configValid(c))
+	others = append(others, configValidGatherer(c))
 	if c.monitor == nil {
 		s.writeMetrics(w, r, others...)
 		return
@@ -142,8 +142,8 @@ func (s *server) scrape(
 	s.writeMetrics(w, r, append(others, scraped)...)
 }
 
-// configValid returns a gatherer that reports whether each cluster's configuration is valid.
-func configValid(clusters ...cluster) prometheus.Gatherer {
+// configValidGatherer returns a gatherer that reports whether each cluster's configuration is valid.
+func configValidGatherer(clusters ...cluster) prometheus.Gatherer {
 	valid := collector.ConfigValid.NewGaugeVec()
 	for _, c := range clusters {
 		series := valid.WithLabelValues(c.name) // starts at 0
@@ -241,7 +241,7 @@ func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
 	for _, c := range shown {
 		entry := scrapedCluster{Name: c.name, Labels: c.labels, ConfigErr: c.configErr}
 		if c.monitor != nil {
-			entry.Last = c.monitor.scraper.Last()
+			entry.LastResults = c.monitor.scraper.Last()
 		}
 		scraped = append(scraped, entry)
 	}

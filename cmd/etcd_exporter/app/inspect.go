@@ -137,10 +137,10 @@ func observeOnce(ctx context.Context, cluster *etcd.Cluster, timeout time.Durati
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	extra := etcd.Certificates | etcd.Compaction
+	extra := etcd.WithCertificates | etcd.WithCompactRevision
 	if hasBackups {
 		// When a backup is compared with the cluster, the members' start times can reveal a restore.
-		extra |= etcd.Processes
+		extra |= etcd.WithProcessInfo
 	}
 	return cluster.Observe(ctx, extra)
 }
@@ -169,7 +169,7 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 
 		last := scraper.Last()
 		clocksPending := checksClocks && isMeasuringClocks(last)
-		countsPending := slices.ContainsFunc(last.Keys, isCounting)
+		countsPending := slices.ContainsFunc(last.Keyspaces, isCounting)
 		if !clocksPending && !countsPending {
 			return
 		}
@@ -182,7 +182,7 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 
 // isMeasuringClocks reports whether the clock skew of any reachable endpoint is still being measured.
 func isMeasuringClocks(r *collector.Results) bool {
-	if r.Failing["clock"] != nil {
+	if r.CollectorErrors["clock"] != nil {
 		return false
 	}
 
@@ -196,8 +196,8 @@ func isMeasuringClocks(r *collector.Results) bool {
 // returned, which happens when a file system is unresponsive. In that case, only the observation is used.
 func (in *inspection) setResults(last *collector.Results, o *etcd.Observation, stores []*backup.Store) {
 	results := collector.Results{
-		Observation: o,
-		Failing:     map[string]error{"status": fmt.Errorf("reading the disks and certificate files %w", in.timeoutErr)},
+		Observation:     o,
+		CollectorErrors: map[string]error{"status": fmt.Errorf("reading the disks and certificate files %w", in.timeoutErr)},
 	}
 	if last != nil {
 		results = *last
@@ -210,13 +210,13 @@ func (in *inspection) setResults(last *collector.Results, o *etcd.Observation, s
 	}
 
 	results.Backups = stores
-	results.Failing = maps.Clone(results.Failing)
+	results.CollectorErrors = maps.Clone(results.CollectorErrors)
 
 	// The keyspace collector's error reveals key prefixes, so keyCheckFailures reports the failure instead.
-	delete(results.Failing, "keyspace")
+	delete(results.CollectorErrors, "keyspace")
 	in.Results = &results
 
-	for _, k := range results.Keys {
+	for _, k := range results.Keyspaces {
 		count := k.Count()
 		if !count.Attempted {
 			count.Err = in.timeoutErr
@@ -296,7 +296,7 @@ func memberForEstimate(o *etcd.Observation) etcd.MemberState {
 	}
 
 	// The estimate does not require a quorum, so fall back to an unhealthy member.
-	if reachable := o.Reachable(); len(reachable) > 0 {
+	if reachable := o.ReachableMembers(); len(reachable) > 0 {
 		return reachable[0]
 	}
 	return etcd.MemberState{}
@@ -335,7 +335,7 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 // incompleteChecks returns an Unknown problem for each check that could not be completed.
 func (in *inspection) incompleteChecks() []Diagnosis {
 	var found diagnoses
-	if in.Starved {
+	if in.CPUStarved {
 		found.addUnknown("Members that timed out may be healthy",
 			"Run the command again, preferably on a less busy host.",
 			starvedReason)
@@ -362,7 +362,7 @@ func (in *inspection) incompleteChecks() []Diagnosis {
 func (in *inspection) isMisleading(d Diagnosis) bool {
 	switch d.Alert {
 	case "EtcdQuorumLost", "EtcdMemberDown":
-		return in.Starved
+		return in.CPUStarved
 	case "EtcdQuotaLow":
 		return in.HasAlarm(etcd.AlarmNoSpace)
 	}
@@ -373,18 +373,18 @@ func (in *inspection) isMisleading(d Diagnosis) bool {
 // Diagnose already reports.
 func (in *inspection) memberCheckFailures() []string {
 	var failures []string
-	if in.ListErr != nil {
-		failures = append(failures, in.ListErr.Error())
+	if in.MemberListErr != nil {
+		failures = append(failures, in.MemberListErr.Error())
 	}
 	for _, m := range in.Members {
-		if health := m.Healthy(); health.Status == etcd.Unknown && !m.CannotConnect() {
+		if health := m.Healthy(); health.Status == etcd.Unknown && !m.StateUnknown() {
 			failures = append(failures, m.DisplayName()+": "+health.Reason)
 		}
 	}
 
 	for _, e := range in.unmatchedEndpoints() {
 		switch {
-		case len(in.Members) == 0, e.CannotConnect(): // already reported
+		case len(in.Members) == 0, e.StateUnknown(): // already reported
 		case e.Up():
 			id := etcd.FormatID(e.Status.MemberID)
 			failures = append(failures, fmt.Sprintf("%s: its member %s is not in the member list", e.URL, id))

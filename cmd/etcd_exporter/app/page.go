@@ -37,23 +37,23 @@ const (
 
 // scrapedCluster is the input for the status page: a cluster and the results of its most recent scrape.
 type scrapedCluster struct {
-	Name      string
-	Labels    map[string]string
-	ConfigErr error              // set if the cluster's file is invalid or its credentials are missing
-	Last      *collector.Results // nil before the first scrape
+	Name        string
+	Labels      map[string]string
+	ConfigErr   error              // set if the cluster's file is invalid or its credentials are missing
+	LastResults *collector.Results // nil before the first scrape
 }
 
 // clusterView is the template data for one cluster.
 type clusterView struct {
 	scrapedCluster
 
-	State    string
-	Level    Level
-	Problems []Diagnosis
-	Facts    []fact
-	Voters   string              // healthy voters, such as "2 of 3"; empty if no members are known
-	Largest  *etcd.EndpointState // the endpoint with the largest database, or nil
-	Age      string              // time since the last scrape
+	State             string
+	Level             Level
+	Problems          []Diagnosis
+	Facts             []fact
+	Voters            string              // healthy voters, such as "2 of 3"; empty if no members are known
+	LargestDBEndpoint *etcd.EndpointState // the endpoint with the largest database, or nil
+	Age               string              // time since the last scrape
 }
 
 // fact is an entry in a cluster's summary.
@@ -126,10 +126,10 @@ func templateFuncs(now time.Time) template.FuncMap {
 // viewOf diagnoses a cluster and returns its template data.
 func viewOf(c scrapedCluster, now time.Time) clusterView {
 	v := clusterView{scrapedCluster: c, State: "not scraped yet", Level: Unknown}
-	if c.Last != nil {
-		v.Problems = Diagnose(c.Last, now)
-		v.Largest = largestDatabase(c.Last.Endpoints)
-		v.Age = display.Duration(now.Sub(c.Last.At))
+	if c.LastResults != nil {
+		v.Problems = Diagnose(c.LastResults, now)
+		v.LargestDBEndpoint = largestDatabase(c.LastResults.Endpoints)
+		v.Age = display.Duration(now.Sub(c.LastResults.At))
 		v.describeQuorum()
 		v.describeVoters()
 		v.describeData()
@@ -148,7 +148,7 @@ func viewOf(c scrapedCluster, now time.Time) clusterView {
 // configProblem describes a cluster's ConfigErr.
 func configProblem(c scrapedCluster) Diagnosis {
 	summary := "The configuration is invalid, so the last valid one is still in use"
-	if c.Last == nil {
+	if c.LastResults == nil {
 		summary = "The configuration is invalid, and there is no data for the cluster"
 	}
 
@@ -181,8 +181,8 @@ func (v *clusterView) addFact(name, format string, args ...any) {
 
 // describeQuorum adds the quorum fact. It also sets the cluster's initial state, which any problem overrides.
 func (v *clusterView) describeQuorum() {
-	quorum := v.Last.HasQuorum()
-	if quorum.Status == etcd.False && len(v.Last.Members) == 0 {
+	quorum := v.LastResults.HasQuorum()
+	if quorum.Status == etcd.False && len(v.LastResults.Members) == 0 {
 		// Without a member list, members that the exporter does not know about may still have a quorum.
 		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
 	}
@@ -203,7 +203,7 @@ func (v *clusterView) describeQuorum() {
 
 // describeVoters adds the number of healthy voters and the failure tolerance.
 func (v *clusterView) describeVoters() {
-	voters := v.Last.Voters()
+	voters := v.LastResults.Voters()
 	if len(voters) == 0 {
 		return
 	}
@@ -220,7 +220,7 @@ func (v *clusterView) describeVoters() {
 	v.Voters = fmt.Sprintf("%d of %d", healthy, len(voters))
 	v.addFact("Healthy voters", "%s", v.Voters)
 
-	tolerance, whyUnknown := v.Last.FailureTolerance()
+	tolerance, whyUnknown := v.LastResults.FailureTolerance()
 	switch {
 	case whyUnknown == "":
 		v.addFact("Failure tolerance", "%d", max(tolerance, 0))
@@ -233,17 +233,17 @@ func (v *clusterView) describeVoters() {
 
 // describeData adds facts about the leader, the revisions, the exporter that counts keys, and the alarms.
 func (v *clusterView) describeData() {
-	if leader, ok := v.Last.Leader(); ok {
+	if leader, ok := v.LastResults.Leader(); ok {
 		v.addFact("Leader", "%s", leader.DisplayName())
 	}
-	if revision := v.Last.Revision(); revision > 0 {
+	if revision := v.LastResults.Revision(); revision > 0 {
 		v.addFact("Revision", "%s", humanize.Comma(revision))
 	}
-	if v.Last.CompactErr == nil && v.Last.CompactRevision > 0 {
-		v.addFact("Compacted at", "%s", humanize.Comma(v.Last.CompactRevision))
+	if v.LastResults.CompactErr == nil && v.LastResults.CompactRevision > 0 {
+		v.addFact("Compacted at", "%s", humanize.Comma(v.LastResults.CompactRevision))
 	}
 
-	switch active := v.Last.ActiveExporter; {
+	switch active := v.LastResults.ActiveExporter; {
 	case active == nil:
 	case active.IsSelf:
 		v.addFact("Keys counted by", "this exporter, for member %s", active.Member)
@@ -254,7 +254,7 @@ func (v *clusterView) describeData() {
 	}
 
 	var alarms []string
-	for _, a := range v.Last.Alarms {
+	for _, a := range v.LastResults.Alarms {
 		alarms = append(alarms, a.Type)
 	}
 	if len(alarms) > 0 {

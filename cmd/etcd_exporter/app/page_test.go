@@ -93,7 +93,7 @@ func TestProblems(t *testing.T) {
 		},
 		"never joined": {
 			change: func(r *collector.Results) {
-				r.Endpoints[0].List.Members = append(r.Endpoints[0].List.Members, etcd.Member{ID: 9})
+				r.Endpoints[0].MemberList.Members = append(r.Endpoints[0].MemberList.Members, etcd.Member{ID: 9})
 			},
 			want: "warning EtcdMemberNotJoined",
 		},
@@ -134,7 +134,7 @@ func TestProblems(t *testing.T) {
 			want:   "warning EtcdDiskLow",
 		},
 		"no inodes": {
-			change: disk(1e5, collector.Disk{Free: 900e6, Size: 1e9, LimitsInodes: true}),
+			change: disk(1e5, collector.Disk{Free: 900e6, Size: 1e9, HasInodeLimit: true}),
 			want:   "warning EtcdDiskLow",
 		},
 
@@ -159,9 +159,9 @@ func TestProblems(t *testing.T) {
 
 	for name, test := range tests {
 		r := &collector.Results{Observation: etcdtest.Cluster(3), Clocks: map[string]collector.ClockSkew{}}
-		lastKnownMembers := *r.Endpoints[0].List
+		lastKnownMembers := *r.Endpoints[0].MemberList
 		test.change(r)
-		r.Join(&lastKnownMembers, nil)
+		r.DeriveMembers(&lastKnownMembers, nil)
 
 		var got []string
 		for _, p := range Diagnose(r, now) {
@@ -176,18 +176,18 @@ func TestProblems(t *testing.T) {
 // TestPage checks that untrusted names are escaped and that a cluster is shown before its first scrape.
 func TestPage(t *testing.T) {
 	o := etcdtest.Cluster(3)
-	o.Endpoints[0].List.Members[0].Name = "<script>\x1b\u202e"
+	o.Endpoints[0].MemberList.Members[0].Name = "<script>\x1b\u202e"
 	o.Endpoints[1].Status.Version = "3.5.5" // a version with known issues
 	etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
-	o.Join(nil, nil)
+	o.DeriveMembers(nil, nil)
 	o.At = now.Add(-12 * time.Second)
 	r := &collector.Results{
 		Observation: o,
-		Keys:        []*collector.Keyspace{{Keyspace: config.Keyspace{Prefix: "/registry/"}}},
+		Keyspaces:   []*collector.Keyspace{{Keyspace: config.Keyspace{Prefix: "/registry/"}}},
 	}
 
 	var text strings.Builder
-	clusters := []scrapedCluster{{Name: "prod", Last: r}, {Name: "new"}}
+	clusters := []scrapedCluster{{Name: "prod", LastResults: r}, {Name: "new"}}
 	if err := (page{Now: now, IsFleet: true}).write(&text, clusters); err != nil {
 		t.Fatal(err)
 	}
@@ -214,14 +214,14 @@ func TestPage(t *testing.T) {
 // TestPageFormats checks how the page renders joined errors, backup intervals, and quota usage.
 func TestPageFormats(t *testing.T) {
 	r := &collector.Results{
-		Observation: etcdtest.Cluster(3),
-		Failing:     map[string]error{"status": errors.Join(errors.New("first"), errors.New("second"))},
-		Backups:     []*backup.Store{{Config: backup.Config{Interval: 6 * time.Hour}}},
+		Observation:     etcdtest.Cluster(3),
+		CollectorErrors: map[string]error{"status": errors.Join(errors.New("first"), errors.New("second"))},
+		Backups:         []*backup.Store{{Config: backup.Config{Interval: 6 * time.Hour}}},
 	}
 	r.Endpoints[1].Status.DBSize = r.Endpoints[1].Quota * 97 / 100
 
 	var text strings.Builder
-	if err := (page{Now: now}).write(&text, []scrapedCluster{{Name: "prod", Last: r}}); err != nil {
+	if err := (page{Now: now}).write(&text, []scrapedCluster{{Name: "prod", LastResults: r}}); err != nil {
 		t.Fatal(err)
 	}
 

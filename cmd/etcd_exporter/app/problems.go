@@ -38,12 +38,12 @@ func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 // Diagnosis describes a problem with a cluster and what to do about it. Its name and severity match those of
 // the alert for the same problem.
 type Diagnosis struct {
-	Level   Level
-	Alert   string
-	Summary string
-	Details []string // one entry per affected member, endpoint, or store
-	Next    string   // the first step to take, in full sentences
-	Command string   // optional command for that step, without the flags that select the cluster
+	Level    Level
+	Alert    string
+	Summary  string
+	Details  []string // one entry per affected member, endpoint, or store
+	NextStep string   // the first step to take, in full sentences
+	Command  string   // optional command for that step, without the flags that select the cluster
 }
 
 // Runbook returns the URL of the alert's runbook.
@@ -60,7 +60,7 @@ const (
 
 	// A certificate is reported once the time until it expires is less than both a fixed duration and a
 	// fraction of its lifetime. The fraction keeps short-lived certificates from being reported constantly.
-	caWarning           = 180 * 24 * time.Hour
+	caExpiryWarning     = 180 * 24 * time.Hour
 	certificateWarning  = 30 * 24 * time.Hour
 	certificateCritical = 7 * 24 * time.Hour
 	lifetimeWarning     = 0.2
@@ -141,11 +141,11 @@ func (ds *diagnoses) addUnknown(summary, next string, details ...string) {
 	}
 
 	*ds = append(*ds, Diagnosis{
-		Level:   Unknown,
-		Alert:   "EtcdMonitoringDegraded",
-		Summary: summary,
-		Details: details,
-		Next:    next,
+		Level:    Unknown,
+		Alert:    "EtcdMonitoringDegraded",
+		Summary:  summary,
+		Details:  details,
+		NextStep: next,
 	})
 }
 
@@ -236,7 +236,7 @@ func (ds *diagnoses) checkMembers(r *collector.Results) {
 // checkEndpoint checks an endpoint's connection, quota, disks, read latency, and clock.
 func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) {
 	switch {
-	case e.CannotConnect():
+	case e.StateUnknown():
 		ds.add(Warning, "EtcdMonitoringDegraded", summaryCannotConnect, "%s: %v", e.URL, e.StatusErr)
 	case !e.Up() && len(r.Members) == 0: // with a member list, checkMembers reports this
 		ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
@@ -251,7 +251,7 @@ func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) 
 	slow := r.SlowReads[e.URL]
 	if slow.Count >= minSlowReads && r.At.Sub(slow.Since) >= minSlowTime {
 		ds.add(Warning, "EtcdRequestsSlow", "The exporter's linearizable reads are slow",
-			"%s: each of the last %d reads took more than %s", e.URL, slow.Count, collector.SlowRead)
+			"%s: each of the last %d reads took more than %s", e.URL, slow.Count, collector.SlowReadThreshold)
 	}
 
 	clock, ok := r.Clocks[e.URL]
@@ -276,7 +276,7 @@ func (ds *diagnoses) checkDisks(e *etcd.EndpointState, disks []collector.Disk) {
 				"%s: the %s disk has %s of %s free, but needs %s",
 				e.URL, disk.Name(), display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
 		}
-		if disk.LimitsInodes && disk.FreeInodes < minFreeInodes {
+		if disk.HasInodeLimit && disk.FreeInodes < minFreeInodes {
 			ds.add(Warning, "EtcdDiskLow", "A member is running out of inodes",
 				"%s: the %s disk has %.0f inodes left", e.URL, disk.Name(), disk.FreeInodes)
 		}
@@ -296,11 +296,11 @@ func (ds *diagnoses) checkCertificates(r *collector.Results, now time.Time) {
 // checkStore checks a store's backups and restore drills. With one exporter per member, a missing file may
 // be on another member's host, so checkStore leaves that case to the alerts.
 func (ds *diagnoses) checkStore(store backup.Config, state backup.StoreStatus, perMember bool, now time.Time) {
-	if state.Checked.IsZero() { // the store has not been listed yet
+	if state.ListedAt.IsZero() { // the store has not been listed yet
 		return
 	}
 
-	isEmptyDirectory := store.Path != "" && state.Err == nil && state.Files == 0 && len(state.Problems) == 0
+	isEmptyDirectory := store.Path != "" && state.Err == nil && state.FileCount == 0 && len(state.Problems) == 0
 	backupsMayBeElsewhere := perMember && isEmptyDirectory
 	if !backupsMayBeElsewhere {
 		ds.checkBackupAge(store, state, now)
@@ -317,10 +317,10 @@ func (ds *diagnoses) checkStore(store backup.Config, state backup.StoreStatus, p
 // checkBackupAge reports a store that cannot be read or has no recent backup.
 func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatus, now time.Time) {
 	var lastBackup time.Time
-	if state.Unverified != nil {
-		lastBackup = state.Unverified.Time
-	} else if state.Valid != nil {
-		lastBackup = state.Valid.Comparison.DataTime
+	if state.NewestUnverified != nil {
+		lastBackup = state.NewestUnverified.Time
+	} else if state.NewestValid != nil {
+		lastBackup = state.NewestValid.Comparison.DataTime
 	}
 	overdue := now.Sub(lastBackup) > overdueIntervals*store.Interval
 
@@ -329,9 +329,9 @@ func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatu
 		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, state.Err)
 	case overdue && state.Partial(): // a newer backup may be among the files that could not be read
 		ds.add(Warning, "EtcdBackupStale", "Part of a backup store cannot be read", "%s", describeProblems(store, state))
-	case state.Newest != nil && state.Newest.Comparison.Current.Status == etcd.False:
+	case state.Newest != nil && state.Newest.Comparison.UpToDate.Status == etcd.False:
 		ds.add(Warning, "EtcdBackupStale", "The newest backup has old data",
-			"%s: %s: %s", store.Name, state.Newest.Name, state.Newest.Comparison.Current.Reason)
+			"%s: %s: %s", store.Name, state.Newest.Name, state.Newest.Comparison.UpToDate.Reason)
 	case lastBackup.IsZero():
 		ds.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, state))
 	case overdue:
@@ -383,11 +383,11 @@ func (ds *diagnoses) checkCollectors(r *collector.Results) {
 		return
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(r.Failing)) {
+	for _, name := range slices.Sorted(maps.Keys(r.CollectorErrors)) {
 		if name == "backup" {
 			continue
 		}
-		for line := range strings.SplitSeq(r.Failing[name].Error(), "\n") { // joined errors have one line each
+		for line := range strings.SplitSeq(r.CollectorErrors[name].Error(), "\n") { // joined errors have one line each
 			ds.add(Warning, "EtcdMonitoringDegraded", "One of the exporter's collectors is failing", "%s: %s", name, line)
 		}
 	}
@@ -397,54 +397,54 @@ func (ds *diagnoses) checkCollectors(r *collector.Results) {
 func (d Diagnosis) withNextStep() Diagnosis {
 	switch d.Alert {
 	case "EtcdQuorumLost":
-		d.Next = "Do not restart the running members. Save a snapshot, then start the members that are down."
+		d.NextStep = "Do not restart the running members. Save a snapshot, then start the members that are down."
 		d.Command = snapshotCommand
 	case "EtcdAlarmNoSpace":
-		d.Next = "Compact, defragment, and disarm the alarm. The remediator asks first and deletes no keys."
+		d.NextStep = "Compact, defragment, and disarm the alarm. The remediator asks first and deletes no keys."
 		d.Command = recoverSpaceCommand
 	case "EtcdQuotaLow":
-		d.Next = "Delete unneeded keys and then compact and defragment, or raise --quota-backend-bytes."
+		d.NextStep = "Delete unneeded keys and then compact and defragment, or raise --quota-backend-bytes."
 	case "EtcdMembersDisagree":
-		d.Next = "Check that all endpoints belong to the same cluster, then check the network between members."
+		d.NextStep = "Check that all endpoints belong to the same cluster, then check the network between members."
 	case "EtcdDataInconsistent":
-		d.Next = "Do not disarm a CORRUPT alarm. Save a snapshot of every member, then compare their hashes."
+		d.NextStep = "Do not disarm a CORRUPT alarm. Save a snapshot of every member, then compare their hashes."
 	case "EtcdMemberNotJoined":
-		d.Next = "Start the new member or remove it. Promote a learner once it has caught up."
+		d.NextStep = "Start the new member or remove it. Promote a learner once it has caught up."
 	case "EtcdMemberDown":
-		d.Next = "On the member's host, check etcd's recent logs, disk space, memory, and network."
+		d.NextStep = "On the member's host, check etcd's recent logs, disk space, memory, and network."
 	case "EtcdDiskLow":
-		d.Next = "Delete unrelated files or grow the disk. Never touch member/wal or member/snap."
+		d.NextStep = "Delete unrelated files or grow the disk. Never touch member/wal or member/snap."
 	case "EtcdRequestsSlow":
-		d.Next = "Check the members' disk latency and CPU usage, and the network between them."
+		d.NextStep = "Check the members' disk latency and CPU usage, and the network between them."
 	case "EtcdClockSkew":
-		d.Next = "Check time synchronization on both the member's and the exporter's host."
+		d.NextStep = "Check time synchronization on both the member's and the exporter's host."
 	case "EtcdCertificateExpiring":
-		d.Next = "Renew the certificate, keeping the same names. Replacing a CA takes several steps."
+		d.NextStep = "Renew the certificate, keeping the same names. Replacing a CA takes several steps."
 	case "EtcdBackupStale":
-		d.Next = "Check the store and the backup or restore drill job, then rerun the job."
+		d.NextStep = "Check the store and the backup or restore drill job, then rerun the job."
 	case "EtcdBackupInvalid":
-		d.Next = "Keep the older backups. Take a new one from another member, and verify it."
+		d.NextStep = "Keep the older backups. Take a new one from another member, and verify it."
 	case "EtcdMonitoringDegraded":
-		d.Next = "Fix the setting or permission mentioned in the error."
+		d.NextStep = "Fix the setting or permission mentioned in the error."
 	}
 
 	// Some summaries override the alert's default step.
 	switch d.Summary {
 	case summaryNoResponse:
-		d.Next = "Check the endpoints and whether etcd is running. Query the other members before any restart."
+		d.NextStep = "Check the endpoints and whether etcd is running. Query the other members before any restart."
 		d.Command = ""
 	case summaryLoginTimeout:
-		d.Next = "Do not restart this member. Check the other members, and start any that are down."
+		d.NextStep = "Do not restart this member. Check the other members, and start any that are down."
 		d.Command = ""
 	case summaryCannotConnect:
-		d.Next = "Check the URL, the CA, the client certificate, and the username and password."
+		d.NextStep = "Check the URL, the CA, the client certificate, and the username and password."
 	}
 	return d
 }
 
 // quotaLevel rates a member's database size against its quota. It returns OK if the quota is unknown.
 func quotaLevel(e *etcd.EndpointState) Level {
-	switch used, known := e.QuotaUsed(); {
+	switch used, known := e.QuotaUsedRatio(); {
 	case !known || used < quotaWarning:
 		return OK
 	case used < quotaCritical:
@@ -458,7 +458,7 @@ func quotaLevel(e *etcd.EndpointState) Level {
 func certificateLevel(c collector.Certificate, now time.Time) Level {
 	warnBefore := certificateWarning
 	if c.Role == collector.RoleIssuer {
-		warnBefore = caWarning
+		warnBefore = caExpiryWarning
 	}
 
 	lifetime := c.NotAfter.Sub(c.NotBefore).Seconds()

@@ -129,7 +129,7 @@ func (s *sizeEstimate) facts() *estimateFacts {
 		Keys:             new(s.Keys),
 		Bytes:            new(s.Bytes),
 		Complete:         s.Effort == keyspace.Complete,
-		UnexplainedBytes: s.Unexplained,
+		UnexplainedBytes: s.UnexplainedBytes,
 	}
 
 	for _, g := range s.Groups {

@@ -162,7 +162,7 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	}
 
 	tolerance, whyUnknown := in.FailureTolerance()
-	isToleranceKnown := whyUnknown == "" && len(in.Members) > 0 && !in.Starved
+	isToleranceKnown := whyUnknown == "" && len(in.Members) > 0 && !in.CPUStarved
 	if isToleranceKnown {
 		f.FailureTolerance = new(max(tolerance, 0))
 	}
@@ -208,7 +208,7 @@ func (in *inspection) quorum() etcd.Condition {
 	switch {
 	case quorum.Status == etcd.True:
 		return quorum
-	case in.Starved:
+	case in.CPUStarved:
 		return etcd.Condition{Reason: starvedReason}
 	case len(in.Members) == 0: // members at other addresses may still have a quorum
 		return etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
@@ -222,7 +222,7 @@ func problemFactsOf(d Diagnosis) problemFacts {
 		Alert:   d.Alert,
 		Summary: d.Summary,
 		Details: d.Details,
-		Next:    d.Next,
+		Next:    d.NextStep,
 		Command: d.Command,
 		Runbook: d.Runbook(),
 	}
@@ -232,7 +232,7 @@ func problemFactsOf(d Diagnosis) problemFacts {
 // check proves nothing, so the member's health is reported as unknown.
 func (in *inspection) memberFacts(m etcd.MemberState) memberFacts {
 	health := m.Healthy()
-	if in.Starved && health.Status == etcd.False {
+	if in.CPUStarved && health.Status == etcd.False {
 		health = etcd.Condition{Reason: starvedReason}
 	}
 
@@ -252,7 +252,7 @@ func (in *inspection) endpointFacts(e etcd.EndpointState) endpointFacts {
 		URL:        e.URL,
 		Discovered: e.Discovered,
 		Up:         e.Up(),
-		Failure:    string(e.Failure),
+		Failure:    string(e.FailureReason),
 		Error:      errorText(e.StatusErr),
 	}
 
@@ -278,14 +278,14 @@ func (in *inspection) endpointFacts(e etcd.EndpointState) endpointFacts {
 		RaftAppliedIndex: s.RaftAppliedIndex,
 		ReadSeconds:      e.ReadTook.Seconds(),
 		ReadError:        errorText(e.ReadErr),
-		MemberListError:  errorText(e.ListErr),
+		MemberListError:  errorText(e.MemberListErr),
 	}
 
 	if s.Leader != 0 {
 		f.Status.LeaderID = etcd.FormatID(s.Leader)
 	}
 	for _, issue := range etcd.KnownIssues(s.Version) {
-		f.Status.KnownIssues = append(f.Status.KnownIssues, issue.Number)
+		f.Status.KnownIssues = append(f.Status.KnownIssues, issue.ID)
 	}
 	if clock, ok := in.Clocks[e.URL]; ok {
 		f.Status.ClockSkewSeconds = new(clock.Skew.Seconds())
@@ -313,15 +313,15 @@ func certificateFactsOf(c collector.Certificate) certificateFacts {
 
 func (in *inspection) storeFacts(s storeResult) storeFacts {
 	f := storeFacts{Store: s.config.Name, IntervalSeconds: s.config.Interval.Seconds(), Error: errorText(s.Err)}
-	if s.Checked.IsZero() { // the store was not listed in time
+	if s.ListedAt.IsZero() { // the store was not listed in time
 		f.Error = in.timeoutErr.Error()
 	}
 
 	for _, p := range s.Problems {
 		f.Problems = append(f.Problems, p.Error())
 	}
-	if s.Valid != nil {
-		f.LastValid = s.Valid.Comparison.DataTime.UTC()
+	if s.NewestValid != nil {
+		f.LastValid = s.NewestValid.Comparison.DataTime.UTC()
 	}
 	if !s.Drill.Time.IsZero() {
 		f.Drill = &drillFacts{Time: s.Drill.Time.UTC(), Success: s.Drill.Success}

@@ -27,11 +27,11 @@ const (
 	largeObjectBytes = 100 << 10 // keys of at least this size are listed as large
 )
 
-// screen builds text for a terminal. Its methods sanitize their input because names from etcd are untrusted.
-type screen struct{ strings.Builder }
+// textBuilder builds text for a terminal. Its methods sanitize their input because names from etcd are untrusted.
+type textBuilder struct{ strings.Builder }
 
 // paragraph writes a prefix followed by wrapped text. Continuation lines are indented to match the prefix.
-func (s *screen) paragraph(prefix, text string) {
+func (s *textBuilder) paragraph(prefix, text string) {
 	line := prefix
 	for i, word := range strings.Split(display.Sanitize(text, maxTextLength), " ") {
 		switch {
@@ -49,7 +49,7 @@ func (s *screen) paragraph(prefix, text string) {
 
 // field writes each of texts as a paragraph and puts the label in front of the first paragraph. It writes
 // nothing if texts is empty.
-func (s *screen) field(label string, texts ...string) {
+func (s *textBuilder) field(label string, texts ...string) {
 	for _, text := range texts {
 		s.paragraph(fmt.Sprintf("%-*s", labelColumns, label), text)
 		label = ""
@@ -57,7 +57,7 @@ func (s *screen) field(label string, texts ...string) {
 }
 
 // table writes rows in aligned columns. It sanitizes the cells in place.
-func (s *screen) table(rows [][]string) {
+func (s *textBuilder) table(rows [][]string) {
 	const padding = 2 // spaces between columns
 	w := tabwriter.NewWriter(s, 0, 0, padding, ' ', 0)
 	for _, row := range rows {
@@ -70,7 +70,7 @@ func (s *screen) table(rows [][]string) {
 }
 
 // problem writes a problem with its details and next step.
-func (s *screen) problem(p problemFacts) {
+func (s *textBuilder) problem(p problemFacts) {
 	s.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
 	for _, detail := range firstN(p.Details, maxShownItems) {
 		s.paragraph("  - ", detail)
@@ -88,7 +88,7 @@ func (s *screen) problem(p problemFacts) {
 
 // text formats the status for a terminal. Problems come last so that they stay visible on a small screen.
 func (s status) text() string {
-	var out screen
+	var out textBuilder
 	out.field("Cluster", s.Cluster+" is "+s.stateText())
 	out.field("Endpoints", s.sourceText())
 

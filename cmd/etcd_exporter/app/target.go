@@ -37,7 +37,7 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 		return nil, "", err
 	}
 
-	for _, failed := range cfg.Failed {
+	for _, failed := range cfg.FailedClusters {
 		switch t.Name {
 		case failed.Name:
 			return nil, "", failed.Err

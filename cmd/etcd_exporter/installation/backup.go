@@ -29,8 +29,8 @@ func (r *report) checkBackups(exporters []*process) {
 	stores = slices.Compact(stores)
 
 	if len(stores) == 0 {
-		r.add(notWatched, "backups", "no store is configured", "set backups.directory")
-		r.add(notWatched, "restore drill", "backups are not tested by restoring them",
+		r.add(notMonitored, "backups", "no store is configured", "set backups.directory")
+		r.add(notMonitored, "restore drill", "backups are not tested by restoring them",
 			"set backups.directory, drill.enabled=true, and drill.node")
 	}
 	for _, store := range stores {
@@ -126,7 +126,7 @@ func (r *report) checkDrill(exporters []*process, store string) {
 	case !isListed:
 		r.add(pending, "restore drill", "store "+store+" has not been read yet", "")
 	case !isConfigured:
-		r.add(notWatched, "restore drill", "backups in store "+store+" are not tested by restoring them",
+		r.add(notMonitored, "restore drill", "backups in store "+store+" are not tested by restoring them",
 			"set drill.enabled=true and drill.node")
 	case p == nil:
 		r.add(unknown, "restore drill", "no result for store "+store+" yet",

@@ -42,7 +42,7 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 		case p.err != nil: // already reported
 		case !p.hasName("etcd_exporter_build_info"):
 			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", adviceCheckPort, p.name())
-		case servesSingleCluster(p, o.MetricsOnly):
+		case servesSingleCluster(p, o.NativeMetricsOnly):
 			onNodes = append(onNodes, p)
 		default:
 			shards = append(shards, p)
@@ -62,8 +62,8 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 
 	switch {
 	case len(onNodes) == 0: // there are only fleet shards
-	case o.MetricsOnly:
-		r.add(notWatched, "cluster", "per-member alarms, keys, backups, certificates, clocks, and disks",
+	case o.NativeMetricsOnly:
+		r.add(notMonitored, "cluster", "per-member alarms, keys, backups, certificates, clocks, and disks",
 			"set exporter.metricsOnly=false")
 	default:
 		r.checkCluster(onNodes)
@@ -224,7 +224,7 @@ func (r *report) checkDisks(exporters []*process) {
 		case watched[id]:
 			r.add(ok, "disks", "free space is being monitored", "", names[id])
 		case responding[id]:
-			r.add(notWatched, "disks", "no exporter has access to the data directory",
+			r.add(notMonitored, "disks", "no exporter has access to the data directory",
 				"run an exporter on the member's node, and mount the data directory", names[id])
 		default:
 			r.add(unknown, "disks", "the member is not responding", "", names[id])
@@ -259,7 +259,7 @@ func (r *report) checkKeys(exporters []*process) {
 	case enabled:
 		r.add(pending, "keys", "no exporter has finished a count yet", "")
 	default:
-		r.add(notWatched, "keys", "no exporter is counting keys",
+		r.add(notMonitored, "keys", "no exporter is counting keys",
 			"check that the exporter responsible for key counts is running and has the keyspace collector enabled")
 	}
 }
@@ -293,9 +293,9 @@ func (r *report) checkCertificates(exporters []*process) {
 	case !nextExpiry.IsZero():
 		r.add(ok, "certificates", "the next certificate expires at "+display.Time(nextExpiry), "")
 	case usesTLS:
-		r.add(notWatched, "certificates", "no exporter reports any certificates", "enable the tls collector")
+		r.add(notMonitored, "certificates", "no exporter reports any certificates", "enable the tls collector")
 	default:
-		r.add(notWatched, "certificates", "no endpoint uses TLS", "")
+		r.add(notMonitored, "certificates", "no endpoint uses TLS", "")
 	}
 }
 

@@ -23,14 +23,14 @@ import (
 
 // Options holds the flags of the check-installation command.
 type Options struct {
-	Exporters    []*url.URL    // exporters of one cluster, and any fleet shards
-	Credentials  string        // directory with the exporters' ca.crt, username, and password files
-	MetricsOnly  bool          // whether the cluster's exporters serve only /native
-	Remediator   *url.URL      // nil if the remediator is not installed
-	RemediatorCA string        // CA file for the remediators; empty for the system's CA certificates
-	Nodes        []netip.Addr  // nodes that Prometheus and Alertmanager are configured to reach
-	Prometheus   *url.URL      // nil to skip checking the rules
-	Wait         time.Duration // how long to keep retrying
+	Exporters         []*url.URL    // exporters of one cluster, and any fleet shards
+	CredentialsDir    string        // directory with the exporters' ca.crt, username, and password files
+	NativeMetricsOnly bool          // whether the cluster's exporters serve only /native
+	Remediator        *url.URL      // nil if the remediator is not installed
+	RemediatorCA      string        // CA file for the remediators; empty for the system's CA certificates
+	Nodes             []netip.Addr  // nodes that Prometheus and Alertmanager are configured to reach
+	Prometheus        *url.URL      // nil to skip checking the rules
+	Wait              time.Duration // how long to keep retrying
 }
 
 // retryInterval is the pause between rounds of checks.
@@ -39,7 +39,7 @@ const retryInterval = 3 * time.Second
 // Check repeats all checks until none is failing or pending, or until o.Wait has elapsed, and then prints
 // the latest results. passed is true if no check failed. An error means that no results could be printed.
 func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err error) {
-	exporters, err := exporterClient(o.Credentials)
+	exporters, err := exporterClient(o.CredentialsDir)
 	if err != nil {
 		return false, fmt.Errorf("--exporter.credentials: %w", err)
 	}
@@ -76,18 +76,18 @@ type outcome int
 const (
 	ok outcome = iota
 	failed
-	notWatched // nothing is broken, but something is not monitored or remediated
+	notMonitored // nothing is broken, but something is not monitored or remediated
 	unknown
 	pending // unknown for now, but a retry may give a result
 )
 
 func (o outcome) String() string {
 	return [...]string{
-		ok:         "ok",
-		failed:     "FAILED",
-		notWatched: "not watched",
-		unknown:    "unknown",
-		pending:    "unknown",
+		ok:           "ok",
+		failed:       "FAILED",
+		notMonitored: "not watched",
+		unknown:      "unknown",
+		pending:      "unknown",
 	}[o]
 }
 
@@ -147,7 +147,7 @@ func (r *report) print(w io.Writer) error {
 		summary = fmt.Sprintf("%d FAILED", n)
 	}
 	fmt.Fprintf(table, "\n%s: %d ok, %d not watched, %d unknown.\n",
-		summary, r.count(ok), r.count(notWatched), r.count(unknown, pending))
+		summary, r.count(ok), r.count(notMonitored), r.count(unknown, pending))
 	return table.Flush()
 }
 

@@ -21,8 +21,8 @@ var processStartTime = &metric.Definition{Name: "process_start_time_seconds"}
 // checkRemediators checks that the remediators are running, able to act, and receiving alerts.
 func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 	if o.Remediator == nil {
-		if len(o.Exporters) > 0 && !o.MetricsOnly {
-			r.add(notWatched, "remediator", "not installed, so nothing is remediated",
+		if len(o.Exporters) > 0 && !o.NativeMetricsOnly {
+			r.add(notMonitored, "remediator", "not installed, so nothing is remediated",
 				"set remediator.enabled=true and remediator.mode=enforce")
 		}
 		return
@@ -62,13 +62,13 @@ func (r *report) checkMode(p *process) {
 		r.add(failed, "mode", "only dry runs are allowed because the state cannot be written",
 			"check the remediator's log and its state directory on the node", p.name())
 	case p.first(remediator.Paused).value == 1:
-		r.add(notWatched, "mode", "paused: nothing is remediated", "run etcd_remediator resume in the pod", p.name())
+		r.add(notMonitored, "mode", "paused: nothing is remediated", "run etcd_remediator resume in the pod", p.name())
 	case p.first(remediator.Mode, "mode", "enforce").value == 1:
 		r.add(ok, "mode", "enforce: runs start automatically", "", p.name())
 	case p.first(remediator.Mode, "mode", "approve").value == 1:
 		r.add(ok, "mode", "approve: each run waits for an operator's approval", "", p.name())
 	default:
-		r.add(notWatched, "mode", "plan: all runs are dry runs, so nothing is remediated",
+		r.add(notMonitored, "mode", "plan: all runs are dry runs, so nothing is remediated",
 			"set remediator.mode=enforce", p.name())
 	}
 }
@@ -89,11 +89,11 @@ func (r *report) checkPolicies(p *process) {
 		name := policy + " on cluster " + cluster
 
 		if s.value == 1 {
-			r.add(notWatched, "policies", name+" is blocked because its last runs reclaimed too little space",
+			r.add(notMonitored, "policies", name+" is blocked because its last runs reclaimed too little space",
 				"find the cause, then run etcd_remediator resume in the pod", p.name())
 		}
 		if p.first(remediator.LastingRefusals, "cluster", cluster, "policy", policy).value > 0 {
-			r.add(notWatched, "policies", name+" would be refused if its alert fired",
+			r.add(notMonitored, "policies", name+" would be refused if its alert fired",
 				`to find the reason, search the remediator's log for "policy would be refused"`,
 				p.name())
 		}

@@ -55,8 +55,8 @@ func writeTable(w io.Writer, table writes.Table, seconds float64) {
 	fmt.Fprintf(w, "\nWRITES/S\tNEW/S\tDELETED/S\tUNCHANGED/S\tBYTES/S\t  %s\n", strings.ToUpper(table.By))
 	for _, row := range table.Rows {
 		name := row.Name
-		if len(row.Touches) > 0 {
-			name += ": " + strings.Join(row.Touches, ", ")
+		if len(row.TopTargets) > 0 {
+			name += ": " + strings.Join(row.TopTargets, ", ")
 		}
 
 		fmt.Fprintf(w, "%.2f\t%.2f\t%.2f\t%.2f\t%s\t  %s\n",

@@ -18,10 +18,10 @@ import (
 
 // Options holds the top command's flags.
 type Options struct {
-	Prefix string        // watch only the keys with this prefix
-	For    time.Duration // how long to watch
-	Rows   int           // maximum number of rows per table
-	Output string        // "text" or "json"
+	Prefix   string        // watch only the keys with this prefix
+	Duration time.Duration // how long to watch
+	Rows     int           // maximum number of rows per table
+	Output   string        // "text" or "json"
 
 	// TerminalSize returns the terminal's size. TerminalSize is nil if the output is not a terminal, in
 	// which case only the final tables are printed.
@@ -39,7 +39,7 @@ type watcher interface {
 // returns an error if the watch cannot be started, is denied by etcd, or is disconnected when opts.For
 // elapses.
 func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
-	w, err := writes.Watch(ctx, cluster, opts.Prefix, opts.For)
+	w, err := writes.Watch(ctx, cluster, opts.Prefix, opts.Duration)
 	if err != nil {
 		return err
 	}

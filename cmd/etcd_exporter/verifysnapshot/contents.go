@@ -60,7 +60,7 @@ func writeSnapshot(out io.Writer, r Result) error {
 
 // writeDifference prints what changed between two snapshots.
 func writeDifference(out io.Writer, older, newer Result) error {
-	change := newer.contents.Usage.Since(older.contents.Usage)
+	change := newer.contents.Usage.Sub(older.contents.Usage)
 	fmt.Fprintf(out, "\nFrom %s to %s: %s\n",
 		sanitize(filepath.Base(older.File)), sanitize(filepath.Base(newer.File)), sanitize(change.DescribeChange()))
 

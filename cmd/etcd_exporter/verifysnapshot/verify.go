@@ -48,8 +48,8 @@ type Result struct {
 	Compression   string `json:"compression"`    // see backup.Reader
 	SHA256        string `json:"sha256"`         // empty if the file was not read to the end
 
-	// Walked is true if the contents were read. Otherwise, the other fields in this block are not set.
-	Walked          bool                     `json:"walked"`
+	// ContentsRead is true if the contents were read. Otherwise, the other fields in this block are not set.
+	ContentsRead    bool                     `json:"walked"`
 	Revision        int64                    `json:"revision"`
 	CompactRevision int64                    `json:"compact_revision"`
 	Keys            int64                    `json:"keys"`
@@ -129,7 +129,7 @@ func writeResults(out io.Writer, results []Result) error {
 	for _, r := range results {
 		revision := "-"
 		keys := "-"
-		if r.Walked {
+		if r.ContentsRead {
 			revision = strconv.FormatInt(r.Revision, 10)
 			keys = strconv.FormatInt(r.Keys, 10)
 		}
@@ -189,8 +189,8 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		r.Unknown = true
 	case v.Problem != nil:
 		r.setProblem(v.Problem)
-	case v.Skipped != nil:
-		r.setProblem(v.Skipped)
+	case v.SkipReason != nil:
+		r.setProblem(v.SkipReason)
 		r.Unknown = true
 	}
 	return r
@@ -220,7 +220,7 @@ func (r *Result) setProblem(p *backup.Problem) {
 
 func (r *Result) addContents(c *backup.Contents) {
 	r.contents = c
-	r.Walked = true
+	r.ContentsRead = true
 	r.Revision = c.Revision
 	r.CompactRevision = c.CompactRevision
 	r.Keys = c.Keys

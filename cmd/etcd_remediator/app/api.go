@@ -125,10 +125,10 @@ func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 	}
 
 	if !local {
-		if e.Mode == config.ModePlan && !request.Plan {
+		if e.Mode == config.ModePlan && !request.DryRun {
 			return nil, errPlanMode
 		}
-		if request.Overrides != nil || request.Confirmed != nil {
+		if request.Overrides != nil || request.ConfirmedPlan != nil {
 			return nil, errLocalOnly
 		}
 	}

@@ -138,13 +138,13 @@ func TestListeners(t *testing.T) {
 func TestPrint(t *testing.T) {
 	start := time.Date(2026, 11, 24, 3, 0, 0, 0, time.UTC)
 	run := &remediate.Run{
-		ID:      "r",
-		Cluster: "prod",
-		Policy:  "p\x1b[31m", // ANSI color escape
-		Action:  "defrag",
-		Outcome: remediate.Succeeded,
-		Reason:  "all is\ndone",
-		Guards:  []remediate.Verdict{{Guard: "health", Verdict: remediate.VerdictAllow}},
+		ID:       "r",
+		Cluster:  "prod",
+		Policy:   "p\x1b[31m", // ANSI color escape
+		Action:   "defrag",
+		Outcome:  remediate.Succeeded,
+		Reason:   "all is\ndone",
+		Verdicts: []remediate.Verdict{{Guard: "health", Verdict: remediate.VerdictAllow}},
 		Steps: []*remediate.Step{{
 			Action:      remediate.StepDefrag,
 			Member:      "m\u202e1", // right-to-left override
@@ -174,10 +174,10 @@ func TestProblems(t *testing.T) {
 	s := status{
 		Now:       now,
 		Heartbeat: now.Add(-time.Hour),
-		Policies:  []policyStatus{{Cluster: "a", Breaker: "two poor runs"}, {Cluster: "b", Firing: true}},
+		Policies:  []policyStatus{{Cluster: "a", BreakerOpenReason: "two poor runs"}, {Cluster: "b", Firing: true}},
 		Ledger: remediate.Ledger{
-			Fault:    errors.New("damaged"),
-			Paused:   now,
+			StateErr: errors.New("damaged"),
+			PausedAt: now,
 			PausedBy: "ann",
 			Runs: []*remediate.Run{
 				{ID: "3", Outcome: remediate.AwaitingApproval},

@@ -130,11 +130,11 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 		etcd:              client,
 		preflightRequests: make(chan struct{}, 1),
 		base: remediate.RunContext{
-			Name:     wanted.Name,
-			Address:  addressHash(wanted),
-			DataDirs: wanted.DataDirs,
-			Backups:  stores,
-			Live:     remediate.NewLive(client),
+			ClusterName:   wanted.Name,
+			EndpointsHash: addressHash(wanted),
+			DataDirs:      wanted.DataDirs,
+			Backups:       stores,
+			Client:        remediate.NewClusterClient(client),
 		},
 	}
 	if r.StateDir != "" {
@@ -174,7 +174,7 @@ func addressHash(c config.Cluster) string {
 // sampleKey returns the key under which the state stores the cluster's revision samples. The key includes
 // the address hash so that a different cluster that later takes the same name does not inherit the
 // samples, even across a restart.
-func (c *cluster) sampleKey() string { return c.name + "@" + c.base.Address }
+func (c *cluster) sampleKey() string { return c.name + "@" + c.base.EndpointsHash }
 
 // watch starts the goroutines that observe a cluster and, in the serve command, run its preflights and
 // its election. Clusters connect one at a time, which also spreads their observations over time.
@@ -261,7 +261,7 @@ func (e *engine) runElection(ctx context.Context, c *cluster) {
 
 	wasLeader := false
 	for e.canAct(c) && timeutil.Sleep(ctx, campaignPollInterval) == nil {
-		isLeader := c.election.Holds()
+		isLeader := c.election.IsHeld()
 		if isLeader && !wasLeader {
 			e.dispatcher.Retry() // take over the work that the previous leader did not finish
 		}
@@ -283,7 +283,7 @@ func (e *engine) canAct(c *cluster) bool {
 	}
 
 	ledger := e.state.Ledger()
-	return ledger.Fault == nil && ledger.Paused.IsZero()
+	return ledger.StateErr == nil && ledger.PausedAt.IsZero()
 }
 
 // preflight checks the cluster's policies for refusals that will not clear on their own. It stores the
@@ -329,7 +329,7 @@ func (e *engine) currentClusters() []*cluster {
 }
 
 // isLeader reports whether this process is the elected leader. It returns true if there is no election.
-func (c *cluster) isLeader() bool { return c.election == nil || c.election.Holds() }
+func (c *cluster) isLeader() bool { return c.election == nil || c.election.IsHeld() }
 
 // findCluster returns the cluster with the given name, or nil if it is unknown or has been removed.
 func (e *engine) findCluster(name string) *cluster {
@@ -347,7 +347,7 @@ func (e *engine) findCluster(name string) *cluster {
 // leader returns the name of the replica that was elected for the run's cluster, and whether that
 // replica is this process. It implements guard.Options.Leader.
 func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name string, isSelf bool, err error) {
-	c := e.findCluster(run.Name)
+	c := e.findCluster(run.ClusterName)
 	if c == nil {
 		return "", false, dispatch.ErrRemoved
 	}
@@ -385,9 +385,9 @@ func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 		return nil, nil
 	case errors.Is(err, mutate.ErrLocked):
 		return nil, &remediate.Blocked{
-			Guard:  "election",
-			Reason: "another process has a run in progress",
-			After:  time.Second,
+			Guard:      "election",
+			Reason:     "another process has a run in progress",
+			RetryAfter: time.Second,
 		}
 	case errors.Is(err, etcd.ErrPermissionDenied):
 		return nil, &remediate.Blocked{
@@ -396,9 +396,9 @@ func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 		}
 	default:
 		return nil, &remediate.Blocked{
-			Guard:  "election",
-			Reason: "cannot take the lock: " + err.Error(),
-			After:  5 * time.Second,
+			Guard:      "election",
+			Reason:     "cannot take the lock: " + err.Error(),
+			RetryAfter: 5 * time.Second,
 		}
 	}
 }

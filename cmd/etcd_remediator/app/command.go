@@ -54,8 +54,8 @@ type Command struct {
 	ConfigFile string
 	// Etcd holds the values of the --etcd.* flags.
 	Etcd config.Cluster
-	// Approve is the ID of the run to approve. It is empty for plan and run.
-	Approve string
+	// ApproveRunID is the ID of the run to approve. It is empty for plan and run.
+	ApproveRunID string
 	// JSON selects output in the API's JSON format instead of text.
 	JSON bool
 	// Confirm asks the operator a yes-or-no question. If it is nil, the run needs no confirmation.
@@ -116,7 +116,7 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 		return nil, usageError{err}
 	}
 
-	if c.Approve == "" {
+	if c.ApproveRunID == "" {
 		if c.Cluster, err = chooseCluster(cfg, c.Cluster); err != nil {
 			return nil, usageError{err}
 		}
@@ -135,21 +135,21 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 		if err != nil {
 			return nil, err
 		}
-		if c.Confirmed == nil { // the run is refused or has nothing to do
+		if c.ConfirmedPlan == nil { // the run is refused or has nothing to do
 			return planned, nil
 		}
 	}
 
 	path := "/api/v1/runs"
-	if c.Approve != "" {
-		path += "/" + c.Approve + "/approve"
+	if c.ApproveRunID != "" {
+		path += "/" + c.ApproveRunID + "/approve"
 	}
 	run, err := api.requestRun(ctx, http.MethodPost, path, c.Request)
 	if err != nil {
 		return nil, err
 	}
 
-	if c.Plan { // a dry run has already finished
+	if c.DryRun { // a dry run has already finished
 		return run, nil
 	}
 	return c.follow(ctx, api, run.ID)
@@ -169,13 +169,13 @@ func (c Command) printCluster(cfg *config.Config, source string) {
 // empty, the only one configured. It ignores configuration errors in other clusters.
 func chooseCluster(cfg *config.Config, name string) (string, error) {
 	if name == "" {
-		switch count := len(cfg.Clusters) + len(cfg.Failed); {
+		switch count := len(cfg.Clusters) + len(cfg.FailedClusters); {
 		case count == 0:
 			return "", errors.New("none of the files in cluster_files defines a cluster")
 		case count > 1:
 			return "", errors.New("several clusters are configured: choose one with --cluster")
-		case len(cfg.Failed) == 1:
-			name = cfg.Failed[0].Name
+		case len(cfg.FailedClusters) == 1:
+			name = cfg.FailedClusters[0].Name
 		default:
 			name = cfg.Clusters[0].Name
 		}
@@ -244,13 +244,13 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 		return nil, request, usageError{errors.New("not confirmed; nothing was changed")}
 	}
 
-	request.Confirmed = run.Plan
+	request.ConfirmedPlan = run.Plan
 	return run, request, nil
 }
 
 // refusedForUnknownDisk reports whether a guard refused a run because the free disk space is unknown.
 func refusedForUnknownDisk(run *remediate.Run) bool {
-	return slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
+	return slices.ContainsFunc(run.Verdicts, func(v remediate.Verdict) bool {
 		return strings.HasSuffix(v.Reason, guard.UnknownDiskHint)
 	})
 }
@@ -262,8 +262,8 @@ func refusalsClearWithin(run *remediate.Run, maxWait time.Duration) bool {
 		return false
 	}
 
-	outlastsWait := func(v remediate.Verdict) bool { return v.Lasting() || v.Ends > maxWait }
-	return !slices.ContainsFunc(run.Guards, outlastsWait)
+	outlastsWait := func(v remediate.Verdict) bool { return v.IsPersistentRefusal() || v.RetryAfter > maxWait }
+	return !slices.ContainsFunc(run.Verdicts, outlastsWait)
 }
 
 func includesSnapshot(plan *remediate.Plan) bool {
@@ -278,7 +278,7 @@ func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, c
 			return api, cleanup, nil
 		}
 	}
-	if c.Approve != "" {
+	if c.ApproveRunID != "" {
 		err := fmt.Errorf("cannot reach etcd_remediator serve to approve the run "+
 			"(is it running as this user and with the state directory %s?)", cfg.Remediation.StateDir)
 		return api, nil, usageError{err}
@@ -287,7 +287,7 @@ func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, c
 	// Connect only to the selected cluster.
 	single := *cfg
 	single.Clusters = filter(cfg.Clusters, func(cluster config.Cluster) bool { return cluster.Name == c.Cluster })
-	e, cleanup, err := startEngine(ctx, &single, c.Plan, c.Logger)
+	e, cleanup, err := startEngine(ctx, &single, c.DryRun, c.Logger)
 	if err != nil {
 		return api, nil, err
 	}
@@ -474,7 +474,7 @@ type client struct{ http.RoundTripper }
 
 // dryRun sends request as a dry run that does not wait for refusals to clear.
 func (c client) dryRun(ctx context.Context, request dispatch.Request) (*remediate.Run, error) {
-	request.Plan = true
+	request.DryRun = true
 	request.WaitSeconds = 0
 	return c.requestRun(ctx, http.MethodPost, "/api/v1/runs", request)
 }

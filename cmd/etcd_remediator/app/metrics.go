@@ -166,8 +166,8 @@ func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
 func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	s := m.engine.status()
 
-	ch <- defs.Paused.Sample(metric.Bool(!s.Paused.IsZero()))
-	ch <- defs.StateWritable.Sample(metric.Bool(s.Fault == nil))
+	ch <- defs.Paused.Sample(metric.Bool(!s.PausedAt.IsZero()))
+	ch <- defs.StateWritable.Sample(metric.Bool(s.StateErr == nil))
 	ch <- defs.Leader.Sample(metric.Bool(s.Leader))
 	ch <- defs.QueueLength.Sample(float64(s.Queued))
 	ch <- defs.HeartbeatTimestamp.Sample(float64(m.heartbeat.Load()))
@@ -205,8 +205,8 @@ func collectPolicies(ch chan<- prometheus.Metric, s status) {
 	for _, p := range s.Policies {
 		refusalCount := refusals[series{cluster: p.Cluster, policy: p.Name}]
 		ch <- defs.LastingRefusals.Sample(float64(refusalCount), p.Cluster, p.Name)
-		ch <- defs.BudgetRemaining.Sample(float64(p.Budget), p.Cluster, p.Name)
-		ch <- defs.BreakerOpen.Sample(metric.Bool(p.Breaker != ""), p.Cluster, p.Name)
+		ch <- defs.BudgetRemaining.Sample(float64(p.RunsRemaining), p.Cluster, p.Name)
+		ch <- defs.BreakerOpen.Sample(metric.Bool(p.BreakerOpenReason != ""), p.Cluster, p.Name)
 		ch <- defs.RecentRecoveries.Sample(float64(p.Recoveries), p.Cluster, p.Name)
 		ch <- defs.AlertFiring.Sample(metric.Bool(p.Firing), p.Cluster, p.Name)
 

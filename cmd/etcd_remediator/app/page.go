@@ -61,13 +61,13 @@ type clusterStatus struct {
 // policyStatus is the status of a policy on one of its clusters.
 type policyStatus struct {
 	config.Policy
-	Cluster       string
-	Firing        bool
-	Budget        int // runs remaining in the 24-hour window
-	CooldownUntil time.Time
-	Breaker       string // why the circuit breaker is open; empty if it is closed
-	BlockedBy     string // the guard that refused the last attempt for a pending alert
-	Recoveries    int    // number of recoveries from NOSPACE in the last hour
+	Cluster           string
+	Firing            bool
+	RunsRemaining     int // runs remaining in the 24-hour window
+	CooldownUntil     time.Time
+	BreakerOpenReason string // why the circuit breaker is open; empty if it is closed
+	BlockedBy         string // the guard that refused the last attempt for a pending alert
+	Recoveries        int    // number of recoveries from NOSPACE in the last hour
 }
 
 // alertStatus pairs a pending alert with the last attempt to handle it.
@@ -110,7 +110,7 @@ func (e *engine) addClusters(s *status) {
 		})
 	}
 
-	for _, f := range cfg.Failed {
+	for _, f := range cfg.FailedClusters {
 		if !inUse[f.Name] {
 			s.Clusters = append(s.Clusters, clusterStatus{Name: f.Name, ConfigErr: f.Err, Observation: &etcd.Observation{}})
 		}
@@ -156,16 +156,16 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 // policyLimits returns a policy's status on a cluster with only the fields that depend on past runs filled
 // in: the budget, cooldown, circuit breaker, and recovery count.
 func (s status) policyLimits(p config.Policy, cluster string) policyStatus {
-	runsInLastDay := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
+	runsInLastDay := len(s.RunTimes(cluster, p.BudgetKey(), s.Now.Add(-24*time.Hour)))
 	policy := policyStatus{
-		Policy:     p,
-		Cluster:    cluster,
-		Breaker:    s.Breaker(cluster, p.Account()),
-		Recoveries: s.Recoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
-		Budget:     max(0, p.MaxRunsPerDay-runsInLastDay),
+		Policy:            p,
+		Cluster:           cluster,
+		BreakerOpenReason: s.BreakerOpenReason(cluster, p.BudgetKey()),
+		Recoveries:        s.CountRecoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
+		RunsRemaining:     max(0, p.MaxRunsPerDay-runsInLastDay),
 	}
 
-	if runs := s.RunTimes(cluster, p.Account(), time.Time{}); len(runs) > 0 {
+	if runs := s.RunTimes(cluster, p.BudgetKey(), time.Time{}); len(runs) > 0 {
 		policy.CooldownUntil = runs[len(runs)-1].Add(p.Cooldown)
 	}
 	return policy
@@ -256,11 +256,11 @@ func (s status) Problems() []string { return slices.Concat(s.ProcessProblems(), 
 
 // ProcessProblems describes the problems with this process, which affect all clusters.
 func (s status) ProcessProblems() (problems []string) {
-	if s.Fault != nil {
-		problems = append(problems, "Only dry runs are allowed: "+s.Fault.Error())
+	if s.StateErr != nil {
+		problems = append(problems, "Only dry runs are allowed: "+s.StateErr.Error())
 	}
-	if !s.Paused.IsZero() {
-		problems = append(problems, "Paused by "+s.PausedBy+" since "+display.Time(s.Paused))
+	if !s.PausedAt.IsZero() {
+		problems = append(problems, "Paused by "+s.PausedBy+" since "+display.Time(s.PausedAt))
 	}
 	if !s.Heartbeat.IsZero() && s.Now.Sub(s.Heartbeat) > maxHeartbeatAge {
 		silence := display.Duration(s.Now.Sub(s.Heartbeat))
@@ -282,11 +282,11 @@ func (s status) clusterProblems() (problems []string) {
 	}
 
 	for _, p := range s.Policies {
-		if p.Breaker != "" {
+		if p.BreakerOpenReason != "" {
 			problems = append(problems,
-				fmt.Sprintf("The circuit breaker is open for policy %s on cluster %s: %s", p.Name, p.Cluster, p.Breaker))
+				fmt.Sprintf("The circuit breaker is open for policy %s on cluster %s: %s", p.Name, p.Cluster, p.BreakerOpenReason))
 		}
-		if p.Firing && p.Budget == 0 {
+		if p.Firing && p.RunsRemaining == 0 {
 			problems = append(problems, fmt.Sprintf(
 				"The run budget for policy %s on cluster %s is exhausted, but its alert is still firing", p.Name, p.Cluster))
 		}

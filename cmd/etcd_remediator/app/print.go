@@ -20,7 +20,7 @@ const guardsPerLine = 9
 
 // printRun prints a dry run or a finished run.
 func printRun(w io.Writer, run *remediate.Run) {
-	if run.Applied() {
+	if run.HasStartedChanges() {
 		printSteps(w, run)
 	} else {
 		printPlan(w, run)
@@ -73,13 +73,13 @@ func printSteps(w io.Writer, run *remediate.Run) {
 
 // printGuards prints each guard's verdict. Guards that refuse for the same reason share a line.
 func printGuards(w io.Writer, run *remediate.Run) {
-	if len(run.Guards) == 0 {
+	if len(run.Verdicts) == 0 {
 		return
 	}
 
 	var allowing []string
 	var refusals []remediate.Verdict
-	for _, v := range run.Guards {
+	for _, v := range run.Verdicts {
 		if v.Verdict == remediate.VerdictAllow {
 			allowing = append(allowing, v.Guard)
 			continue

@@ -49,9 +49,9 @@ func load(file string, loader *config.Loader) (*config.Config, error) {
 	}
 
 	// If the only cluster is invalid and cluster_files cannot add another, there is nothing to do.
-	onlyClusterFailed := len(cfg.Clusters) == 0 && len(cfg.Failed) == 1 && len(cfg.ClusterFiles) == 0
+	onlyClusterFailed := len(cfg.Clusters) == 0 && len(cfg.FailedClusters) == 1 && len(cfg.ClusterFiles) == 0
 	if onlyClusterFailed {
-		errs = append(errs, cfg.Failed[0].Err)
+		errs = append(errs, cfg.FailedClusters[0].Err)
 	}
 
 	if err := errors.Join(errs...); err != nil {
@@ -77,7 +77,7 @@ func checkStores(c config.Cluster) error {
 
 // configError returns the error in a cluster's configuration, or nil if the configuration is valid.
 func configError(cfg *config.Config, cluster string) error {
-	for _, f := range cfg.Failed {
+	for _, f := range cfg.FailedClusters {
 		if f.Name == cluster {
 			return f.Err
 		}
@@ -202,7 +202,7 @@ func (e *engine) apply(cfg *config.Config) error {
 	// A manual command loads only one cluster, so it must not treat the others as removed.
 	if e.serving() {
 		e.logChanges(old, cfg)
-		if err := e.state.Retain(slices.Concat(router.Clusters, router.Invalid), sampleKeys); err != nil {
+		if err := e.state.Retain(slices.Concat(router.Clusters, router.InvalidClusters), sampleKeys); err != nil {
 			e.Logger.Error("cannot delete the state of removed clusters", "err", err)
 		}
 	}
@@ -233,19 +233,19 @@ func (e *engine) retire(c *cluster) {
 // newRouter returns the alert router for a configuration. At startup, previous is nil.
 func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.Router) *webhook.Router {
 	r := &webhook.Router{
-		ClusterLabel: cfg.Remediation.AlertClusterLabel,
-		Policies:     policies,
-		NeedsLabel:   len(cfg.ClusterFiles) > 0,
-		Leaving:      map[string]time.Time{},
+		ClusterLabel:            cfg.Remediation.AlertClusterLabel,
+		Policies:                policies,
+		RequireClusterLabel:     len(cfg.ClusterFiles) > 0,
+		RemovedClusterDeadlines: map[string]time.Time{},
 	}
 
 	for _, c := range cfg.Clusters {
 		r.Clusters = append(r.Clusters, c.Name)
 	}
-	for _, f := range cfg.Failed {
+	for _, f := range cfg.FailedClusters {
 		if !slices.Contains(r.Clusters, f.Name) {
-			r.Invalid = append(r.Invalid, f.Name)
-			r.NeedsLabel = true
+			r.InvalidClusters = append(r.InvalidClusters, f.Name)
+			r.RequireClusterLabel = true
 		}
 	}
 
@@ -259,12 +259,12 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 // carries over the grace periods in previous that have not yet expired.
 func startGracePeriods(r, previous *webhook.Router) {
 	now := time.Now()
-	maps.Copy(r.Leaving, previous.Leaving)
-	for _, name := range slices.Concat(previous.Clusters, previous.Invalid) {
-		r.Leaving[name] = now.Add(removalGracePeriod)
+	maps.Copy(r.RemovedClusterDeadlines, previous.RemovedClusterDeadlines)
+	for _, name := range slices.Concat(previous.Clusters, previous.InvalidClusters) {
+		r.RemovedClusterDeadlines[name] = now.Add(removalGracePeriod)
 	}
 
-	maps.DeleteFunc(r.Leaving, func(name string, until time.Time) bool {
+	maps.DeleteFunc(r.RemovedClusterDeadlines, func(name string, until time.Time) bool {
 		stillInUse := slices.Contains(r.Clusters, name)
 		return stillInUse || now.After(until)
 	})
@@ -294,7 +294,7 @@ func (e *engine) logNewProblems(old, cfg *config.Config) {
 		}
 	}
 
-	for _, f := range cfg.Failed {
+	for _, f := range cfg.FailedClusters {
 		oldErr := configError(old, f.Name)
 		isNew := oldErr == nil || oldErr.Error() != f.Err.Error()
 		if isNew {

@@ -101,12 +101,12 @@ func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, 
 
 	e.metrics = newMetrics(e)
 	e.dispatcher = dispatch.New(dispatch.Options{
-		State:      s,
-		Action:     action.New,
-		Lock:       e.lock,
-		Concurrent: cfg.Remediation.MaxConcurrentClusters,
-		Finished:   e.metrics.recordRun,
-		Log:        o.Logger,
+		State:                 s,
+		NewAction:             action.New,
+		Lock:                  e.lock,
+		MaxConcurrentClusters: cfg.Remediation.MaxConcurrentClusters,
+		OnRunFinished:         e.metrics.recordRun,
+		Log:                   o.Logger,
 	})
 	return e, e.apply(cfg)
 }
@@ -123,7 +123,7 @@ func guardLabelValues() []string {
 
 // close waits for the runs to finish and then disconnects from the clusters.
 func (e *engine) close(stopWatching func()) {
-	e.dispatcher.Wait()
+	e.dispatcher.Shutdown()
 	stopWatching()
 	for _, c := range e.currentClusters() {
 		c.close()
@@ -164,9 +164,9 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	}
 	e.loader = *loader
 
-	if ledger := s.Ledger(); !ledger.Paused.IsZero() {
+	if ledger := s.Ledger(); !ledger.PausedAt.IsZero() {
 		o.Logger.Warn("paused: no runs will start until the remediator is resumed",
-			"since", ledger.Paused, "by", ledger.PausedBy)
+			"since", ledger.PausedAt, "by", ledger.PausedBy)
 	}
 	if err := s.Err(); err != nil {
 		o.Logger.Error("only dry runs are allowed", "err", err)
@@ -194,7 +194,7 @@ func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 	addServer := func(server *http.Server, listen func() error) {
 		group.Add(listen, func(error) {
 			stopRuns()
-			e.dispatcher.Wait() // keep serving so that clients can follow runs to the end
+			e.dispatcher.Shutdown() // keep serving so that clients can follow runs to the end
 
 			ctx, cancel := context.WithTimeout(e.watchCtx, shutdownTimeout)
 			defer cancel()

@@ -288,7 +288,7 @@ func (f *flags) selectStore() (config.Backup, error) {
 	}
 
 	// Ignore configuration errors in clusters that --cluster does not select.
-	cfg.Failed = slices.DeleteFunc(cfg.Failed, func(failed config.Failure) bool {
+	cfg.FailedClusters = slices.DeleteFunc(cfg.FailedClusters, func(failed config.Failure) bool {
 		return !selects(f.cluster, failed.Name)
 	})
 	if err := cfg.Err(); err != nil {

@@ -362,7 +362,7 @@ func TestKubernetes(t *testing.T) {
 			continue
 		}
 
-		if result.Objects < configMapCount || result.Resources < 10 || result.Recovery["start kube-apiserver"] <= 0 {
+		if result.Objects < configMapCount || result.Resources < 10 || result.RecoverySeconds["start kube-apiserver"] <= 0 {
 			t.Errorf("%s: the result is incomplete: %+v", test.name, result)
 		}
 		const skipped = `msg="resource not checked" resource=example.com/gadgets reason=conversion_webhook objects=1`
@@ -433,7 +433,7 @@ func BenchmarkKubernetes(b *testing.B) {
 					b.Fatalf("%+v\n%s", out.result, out.stderr)
 				}
 
-				b.ReportMetric(out.result.Recovery["start kube-apiserver"], "s/api-server-ready")
+				b.ReportMetric(out.result.RecoverySeconds["start kube-apiserver"], "s/api-server-ready")
 				b.ReportMetric(out.process.UserTime().Seconds()+out.process.SystemTime().Seconds(), "cpu-s/op")
 				b.ReportMetric(float64(out.process.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MB/largest-process")
 			}

@@ -70,7 +70,7 @@ func (d *drill) beginStage(s member.Stage) {
 	// recovery time.
 	isCheckStage := d.stage == member.StageRead || d.stage == member.StageObjects
 	if d.stage != "" && !isCheckStage {
-		d.result.Recovery[string(d.stage)] = now.Sub(d.stageStart).Seconds()
+		d.result.RecoverySeconds[string(d.stage)] = now.Sub(d.stageStart).Seconds()
 	}
 
 	d.stage = s
@@ -87,7 +87,7 @@ func Run(ctx context.Context, o Options) (backup.DrillResult, error) {
 // run implements Run. It takes a drill so that tests can replace the drill's functions.
 func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 	began := time.Now()
-	d.result = backup.DrillResult{Store: d.Name, Recovery: map[string]float64{}, Failures: map[string]int64{}}
+	d.result = backup.DrillResult{Store: d.Name, RecoverySeconds: map[string]float64{}, Failures: map[string]int64{}}
 	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, member.ErrTimeout)
 	defer cancel()
 
@@ -100,7 +100,7 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 		}
 	}()
 	if d.freeSpace == nil {
-		d.freeSpace = d.work.Free
+		d.freeSpace = d.work.FreeBytes
 	}
 
 	err = d.restoreAndCheck(ctx)
@@ -110,7 +110,7 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 
 	if failed, ok := errors.AsType[*member.FailedError](err); ok {
 		d.result.Reason = failed.Error()
-		d.result.Recovery = nil
+		d.result.RecoverySeconds = nil
 	} else if err != nil {
 		return backup.DrillResult{}, cmp.Or(context.Cause(ctx), err)
 	}
@@ -180,15 +180,15 @@ func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	}
 
 	report := d.Store.Status()
-	if report.Valid == nil {
+	if report.NewestValid == nil {
 		return nil, d.noValidSnapshotError(report)
 	}
-	if report.Valid.Name != report.Newest.Name {
+	if report.NewestValid.Name != report.Newest.Name {
 		d.Log.Warn("the newest snapshot is invalid or cannot be verified, using an older one",
-			"newest", report.Newest.Name, "used", report.Valid.Name)
+			"newest", report.Newest.Name, "used", report.NewestValid.Name)
 	}
-	d.result.Snapshot = report.Valid.Name
-	return report.Valid, nil
+	d.result.Snapshot = report.NewestValid.Name
+	return report.NewestValid, nil
 }
 
 // noValidSnapshotError explains why there is nothing to restore. It returns a FailedError if the snapshots
@@ -199,26 +199,26 @@ func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
 		}
 	}
-	for _, f := range []*backup.File{r.Newest, r.Unverified} {
-		if f != nil && f.Verification != nil && f.Verification.Skipped != nil {
-			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.Skipped)
+	for _, f := range []*backup.File{r.Newest, r.NewestUnverified} {
+		if f != nil && f.Verification != nil && f.Verification.SkipReason != nil {
+			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.SkipReason)
 		}
 	}
 
 	switch {
 	case r.Err != nil:
 		return r.Err
-	case r.Files == 0 && len(r.Problems) > 0:
-		return member.Failed("no snapshot in the store: %w", &r.Problems[0])
-	case r.Files == 0:
-		return member.Failed("no snapshot in the store")
+	case r.FileCount == 0 && len(r.Problems) > 0:
+		return member.FailedErrorf("no snapshot in the store: %w", &r.Problems[0])
+	case r.FileCount == 0:
+		return member.FailedErrorf("no snapshot in the store")
 	case r.Newest == nil:
 		return errors.New("every snapshot in the store was modified recently and may be incomplete")
 	}
 
 	d.result.Snapshot = r.Newest.Name
 	if v := r.Newest.Verification; v != nil {
-		return member.Failed("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
+		return member.FailedErrorf("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
 	}
 	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
 }
@@ -310,10 +310,10 @@ func (d *drill) download(ctx context.Context, f *backup.File, path string) error
 func (d *drill) compare(want *backup.Contents, got member.Result) error {
 	switch {
 	case got.Revision != want.StartRevision:
-		return member.Failed("the restored member has revision %d, but the snapshot has %d",
+		return member.FailedErrorf("the restored member has revision %d, but the snapshot has %d",
 			got.Revision, want.StartRevision)
 	case got.Keys != want.Keys:
-		return member.Failed("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
+		return member.FailedErrorf("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
 	}
 	return d.reportUnreadable(got.Unreadable)
 }
@@ -335,7 +335,7 @@ func (d *drill) reportUnreadable(groups []member.UnreadableObjects) error {
 	}
 
 	if len(unreadable) > 0 {
-		return member.Failed("kube-apiserver did not return all objects: %s", strings.Join(unreadable, ", "))
+		return member.FailedErrorf("kube-apiserver did not return all objects: %s", strings.Join(unreadable, ", "))
 	}
 	return nil
 }

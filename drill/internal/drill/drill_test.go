@@ -222,7 +222,7 @@ func TestChoice(t *testing.T) {
 		},
 		"member failed": {
 			files:        valid,
-			err:          member.Failed("start etcd: it panicked"),
+			err:          member.FailedErrorf("start etcd: it panicked"),
 			wantSnapshot: "a.db",
 			wantReason:   "start etcd: it panicked",
 		},

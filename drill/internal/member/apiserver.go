@@ -53,8 +53,8 @@ egressSelections:
 // errKilled indicates a problem with the host rather than with the snapshot.
 var errKilled = errors.New("kube-apiserver was killed, possibly because it ran out of memory")
 
-// failedChecks matches the failed checks in a response from /readyz.
-var failedChecks = regexp.MustCompile(`\[-\].*`)
+// failedCheckPattern matches the failed checks in a response from /readyz.
+var failedCheckPattern = regexp.MustCompile(`\[-\].*`)
 
 // checkObjects starts a kube-apiserver on the member and reads the objects through it.
 func (m *member) checkObjects(ctx context.Context, o APIServer) error {
@@ -229,7 +229,7 @@ func awaitReady(ctx context.Context, client *discovery.DiscoveryClient, path str
 	err := wait.PollUntilContextTimeout(ctx, pollInterval, readyTimeout, true, isReady)
 	if err != nil {
 		return fmt.Errorf("kube-apiserver is not ready after %v; failed checks: %s",
-			readyTimeout, failedChecks.FindAll(body, -1))
+			readyTimeout, failedCheckPattern.FindAll(body, -1))
 	}
 	return nil
 }

@@ -28,8 +28,8 @@ const (
 // run, so nothing is known about the snapshot.
 type FailedError struct{ error }
 
-// Failed formats a message like fmt.Errorf and returns it as a FailedError.
-func Failed(format string, args ...any) error { return &FailedError{fmt.Errorf(format, args...)} }
+// FailedErrorf formats a message like fmt.Errorf and returns it as a FailedError.
+func FailedErrorf(format string, args ...any) error { return &FailedError{fmt.Errorf(format, args...)} }
 
 // ErrTimeout is the context's cancellation cause when --timeout expires. A timeout counts as a failed
 // drill, whereas any other cancellation means that the drill could not run.
@@ -38,8 +38,8 @@ var ErrTimeout = errors.New("exceeded --timeout")
 var (
 	// panicLine matches the first line that a crashing process prints.
 	panicLine = regexp.MustCompile(`^(panic:|fatal error:|unexpected fault|Error:)`)
-	// systemError matches errors that are caused by the host rather than by the snapshot.
-	systemError = regexp.MustCompile(`no space left on device|out of memory|cannot allocate memory`)
+	// systemErrorPattern matches errors that are caused by the host rather than by the snapshot.
+	systemErrorPattern = regexp.MustCompile(`no space left on device|out of memory|cannot allocate memory`)
 )
 
 // Run restores a snapshot in a child process whose working directory is dir. The child keeps lock open
@@ -113,7 +113,7 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 
 	started := r.Stage != ""
 	if started && errors.Is(context.Cause(ctx), ErrTimeout) {
-		return Failed("%s: %w", r.Stage, ErrTimeout)
+		return FailedErrorf("%s: %w", r.Stage, ErrTimeout)
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -123,7 +123,7 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	hostAtFault := r.SystemFailure
 	if reason == "" { // the child exited without reporting why
 		reason = fmt.Sprintf("etcd exited: %v: %s", exit, exitReason(stderr))
-		hostAtFault = hostAtFault || wasKilled(exit) || systemError.MatchString(stderr)
+		hostAtFault = hostAtFault || wasKilled(exit) || systemErrorPattern.MatchString(stderr)
 	}
 
 	switch {
@@ -132,7 +132,7 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	case hostAtFault:
 		return fmt.Errorf("%s: %s", r.Stage, reason)
 	default:
-		return Failed("%s: %s", r.Stage, reason)
+		return FailedErrorf("%s: %s", r.Stage, reason)
 	}
 }
 

@@ -64,8 +64,8 @@ func lock(path string, flags int) (*os.File, error) {
 	return dir, nil
 }
 
-// Free returns the free space on the directory's file system, in bytes.
-func (d *Dir) Free() (int64, error) {
+// FreeBytes returns the free space on the directory's file system, in bytes.
+func (d *Dir) FreeBytes() (int64, error) {
 	space, err := disk.Stat(d.Path)
 	if err != nil {
 		return 0, fmt.Errorf("read free space of %s: %w", d.Path, err)

@@ -13,7 +13,7 @@ import (
 // Cluster returns an observation of a healthy cluster with the given number of voters. The members are
 // named m1, m2, and so on, and have client URLs such as https://m1:2379. The leader is m1.
 //
-// Call the observation's Join method before use and after every change.
+// Call the observation's DeriveMembers method before use and after every change.
 func Cluster(voters int) *etcd.Observation {
 	const clusterID = 0xc
 
@@ -31,9 +31,9 @@ func Cluster(voters int) *etcd.Observation {
 	o := &etcd.Observation{}
 	for _, m := range list.Members {
 		o.Endpoints = append(o.Endpoints, etcd.EndpointState{
-			Endpoint: etcd.Endpoint{URL: m.ClientURLs[0]},
-			List:     list,
-			Quota:    8000,
+			Endpoint:   etcd.Endpoint{URL: m.ClientURLs[0]},
+			MemberList: list,
+			Quota:      8000,
 			Status: etcd.Status{
 				ClusterID:        clusterID,
 				MemberID:         m.ID,
@@ -57,9 +57,9 @@ func Fail(e *etcd.EndpointState, reason etcd.Reason) {
 	err := errors.New("request failed")
 	*e = etcd.EndpointState{
 		Endpoint:        e.Endpoint,
-		Failure:         reason,
+		FailureReason:   reason,
 		StatusErr:       err,
-		ListErr:         err,
+		MemberListErr:   err,
 		ReadErr:         err,
 		SerializableErr: err,
 		ProcessErr:      err,

@@ -28,7 +28,7 @@ import (
 // An election does not guarantee mutual exclusion, because a request that was sent before the lease
 // expired may arrive afterward. Every step must therefore be safe to repeat.
 type Election struct {
-	tenure
+	leaseValidity
 	client *Client
 	prefix string
 	name   string

@@ -15,20 +15,20 @@ import (
 )
 
 // renewalsPerTTL is how many times a lease is renewed per TTL. Several renewals in a row can fail before
-// the tenure ends.
+// the lease is no longer valid.
 const renewalsPerTTL = 10
 
-// tenure is the period during which this process may rely on a lease.
-type tenure struct {
+// leaseValidity is the period during which this process may rely on a lease.
+type leaseValidity struct {
 	mu      sync.Mutex
 	renewed time.Time // when the last renewal was sent
 	expires time.Time
 }
 
-// Holds reports whether this process may still rely on its lease. The lease is trusted for two-thirds of
-// its TTL, counted from when the last renewal was sent. Holds also checks the wall clock because the
+// IsHeld reports whether this process may still rely on its lease. The lease is trusted for two-thirds of
+// its TTL, counted from when the last renewal was sent. IsHeld also checks the wall clock because the
 // monotonic clock stops while a machine is suspended.
-func (t *tenure) Holds() bool {
+func (t *leaseValidity) IsHeld() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -39,8 +39,8 @@ func (t *tenure) Holds() bool {
 	return !expired && !clockWasSetBack
 }
 
-// extend records a renewal that was sent at the given time. A TTL of 0 ends the tenure.
-func (t *tenure) extend(sent time.Time, ttl time.Duration) {
+// extend records a renewal that was sent at the given time. A TTL of 0 means that the lease has expired.
+func (t *leaseValidity) extend(sent time.Time, ttl time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 

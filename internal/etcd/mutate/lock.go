@@ -19,7 +19,7 @@ var ErrLocked = concurrency.ErrLocked
 // Lock is held by the process that is changing a cluster. As with an Election, losing the lock does not
 // stop a request that has already been sent.
 type Lock struct {
-	tenure
+	leaseValidity
 	session  *concurrency.Session
 	stop     context.CancelFunc
 	renewing sync.WaitGroup

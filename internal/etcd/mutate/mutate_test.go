@@ -36,7 +36,7 @@ func TestHoldsEndsBeforeTheLease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if e.Holds() {
+		if e.IsHeld() {
 			t.Fatal("the replica is the leader before the election")
 		}
 
@@ -49,18 +49,18 @@ func TestHoldsEndsBeforeTheLease(t *testing.T) {
 		time.Sleep(responseDelay)
 		e.markLeader(sent)
 		time.Sleep(validFor - responseDelay - time.Millisecond)
-		if !e.Holds() {
+		if !e.IsHeld() {
 			t.Error("the leader stepped down too early")
 		}
 
 		time.Sleep(time.Millisecond)
-		if e.Holds() {
+		if e.IsHeld() {
 			t.Error("the leader did not step down")
 		}
 
 		e.markLeader(time.Now())
 		e.markFollower()
-		if e.Holds() {
+		if e.IsHeld() {
 			t.Error("the leader did not step down after losing the election")
 		}
 	})

@@ -15,7 +15,7 @@ import (
 
 // Event encodes an event with the fields that client-go's older recorder sets.
 func Event(e kubernetes.Event) ([]byte, error) {
-	changed := metav1.NewTime(e.Changed)
+	changed := metav1.NewTime(e.LastTimestamp)
 	event := &corev1.Event{
 		ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, Name: e.Name, CreationTimestamp: changed},
 		InvolvedObject: corev1.ObjectReference{

@@ -16,30 +16,30 @@ import (
 // observeTimeout limits how long an observation waits for unresponsive endpoints.
 const observeTimeout = 5 * time.Second
 
-// liveCluster implements Live for a real cluster.
-type liveCluster struct {
+// clusterClient implements ClusterClient for a real cluster.
+type clusterClient struct {
 	*mutate.Client
 	cluster *etcd.Cluster
 }
 
-// NewLive returns a Live that sends its requests to cluster.
-func NewLive(cluster *etcd.Cluster) Live {
-	return &liveCluster{Client: mutate.New(cluster), cluster: cluster}
+// NewClusterClient returns a ClusterClient that sends its requests to cluster.
+func NewClusterClient(cluster *etcd.Cluster) ClusterClient {
+	return &clusterClient{Client: mutate.New(cluster), cluster: cluster}
 }
 
-func (l *liveCluster) Observe(ctx context.Context) *etcd.Observation {
+func (l *clusterClient) Observe(ctx context.Context) *etcd.Observation {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 
-	return l.cluster.Observe(ctx, etcd.Processes|etcd.FailFast)
+	return l.cluster.Observe(ctx, etcd.WithProcessInfo|etcd.FailFast)
 }
 
-func (l *liveCluster) Compacted(ctx context.Context, m etcd.MemberState) (int64, error) {
+func (l *clusterClient) Compacted(ctx context.Context, m etcd.MemberState) (int64, error) {
 	l.cluster.ForgetCompaction() // the cached revision may be out of date
 	return l.cluster.CompactRevision(ctx, m.URL, m.Status)
 }
 
-func (l *liveCluster) Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
+func (l *clusterClient) Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	client := l.cluster.Client(url)
 	if client == nil {
 		return etcd.RangeResponse{}, fmt.Errorf("%s is no longer an endpoint", url)
@@ -47,7 +47,7 @@ func (l *liveCluster) Range(ctx context.Context, url string, q etcd.RangeRequest
 	return client.Range(ctx, q)
 }
 
-func (l *liveCluster) MayDefragment(ctx context.Context, url string) error {
+func (l *clusterClient) MayDefragment(ctx context.Context, url string) error {
 	client := l.cluster.Client(url)
 	if client == nil {
 		return nil
