@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// The metrics of the backup collector.
+// Metrics exported by the backup collector.
 var (
 	BackupStoreUp = gauge(
 		"backup_store_up",

@@ -22,7 +22,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// The metrics of the keyspace collector.
+// Metrics exported by the keyspace collector.
 var (
 	KeyspaceKeys = gauge(
 		"keyspace_keys",
@@ -39,7 +39,7 @@ var (
 	)
 	keyspaceGroups = gauge(
 		"keyspace_groups",
-		"Number of key groups under the prefix. Above 20,000, this is a lower bound.",
+		"Number of key groups under the prefix. At most 20,000 groups are counted.",
 		"prefix",
 	)
 	keyspaceScanTimestamp = gauge(

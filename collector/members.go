@@ -12,7 +12,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// The metrics of the members collector.
+// Metrics exported by the members collector.
 var (
 	clusterMembers = gauge(
 		"cluster_members",

@@ -21,7 +21,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// The metrics about the collectors themselves.
+// Metrics about the exporter itself.
 var (
 	CollectorSuccess = gauge(
 		"exporter_collector_success",

@@ -10,7 +10,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// The metrics of the status collector.
+// Metrics exported by the status collector.
 var (
 	EndpointUp = gauge(
 		"endpoint_up",

@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// The metrics of the tls collector.
+// Metrics exported by the tls collector.
 var (
 	CertificateNotAfter = gauge(
 		"certificate_not_after_timestamp_seconds",

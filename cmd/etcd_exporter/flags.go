@@ -97,7 +97,7 @@ func (f *flags) addClusterFlags() {
 	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
 
 	f.flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+
-		"The path is also the value of the store label. Repeatable. (default: none)").
+		"The path is also the value of the store label. Can be repeated. (default: none)").
 		PlaceHolder("PATH").StringsVar(&f.backupPaths)
 	f.flag("backup.interval", "Expected time between backups.").
 		Default("24h").SetValue(cli.Duration("--backup.interval", &f.backupInterval))

@@ -31,7 +31,7 @@ func (f *flags) addInstallationCommand() {
 
 	addExporter := func(u *url.URL) { o.Exporters = append(o.Exporters, u) }
 	c.Flag("exporter", "URL of the Service for a cluster's exporters or for one shard of a fleet. "+
-		"Every address that the host name resolves to is checked. Repeatable. (default: none)").
+		"Every address that the host name resolves to is checked. Can be repeated. (default: none)").
 		PlaceHolder("URL").SetValue(repeatable{httpURL("--exporter", addExporter)})
 	c.Flag("exporter.credentials", "Directory containing the files ca.crt, username, and password "+
 		"for connecting to the exporters. Each file is optional. (default: none)").
@@ -47,7 +47,7 @@ func (f *flags) addInstallationCommand() {
 		PlaceHolder("FILE").StringVar(&o.RemediatorCA)
 
 	c.Flag("node", "IP address of a node that is listed in the Prometheus and Alertmanager configurations. "+
-		"Repeatable. (default: none)").
+		"Can be repeated. (default: none)").
 		PlaceHolder("ADDRESS").SetValue(repeatable{f.addNode})
 	c.Flag("prometheus.url", "URL of Prometheus, used to check that the rules are loaded and evaluate without errors. "+
 		"(default: none)").

@@ -62,8 +62,8 @@ type StoreStatus struct {
 }
 
 // Partial reports whether the store may contain backups that could not be read.
-func (r StoreStatus) Partial() bool {
-	return r.Err != nil || slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.hidesFiles() })
+func (s StoreStatus) Partial() bool {
+	return s.Err != nil || slices.ContainsFunc(s.Problems, func(p Problem) bool { return p.hidesFiles() })
 }
 
 // Invalid reports whether the file is known to be unusable for restoring its cluster.
@@ -407,41 +407,44 @@ func (s *Store) Status() StoreStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	r := s.lastRefresh
-	for _, f := range s.files {
+	status := s.lastRefresh
+	for _, f := range s.files { // newest first
 		if f.Problem != nil {
-			r.addProblems(*f.Problem)
+			status.addProblems(*f.Problem)
 			continue
 		}
-		r.FileCount++
+		status.FileCount++
 
+		if status.NewestValid != nil {
+			continue // older files only need to be counted
+		}
 		state := s.states[f.key()]
-		if r.NewestValid != nil || !s.isComplete(f, state) {
+		if !s.isComplete(f, state) {
 			continue
 		}
 		f = s.attachResults(f)
 
-		if r.Newest == nil {
-			r.Newest = &f
-			r.addProblems(s.problems(f, state)...)
+		isNewest := status.Newest == nil
+		if isNewest {
+			status.Newest = &f
+			status.addProblems(s.problems(f, state)...)
 		}
-		if r.Err == nil && errors.Is(state.err, errStalled) {
-			r.Err = fmt.Errorf("read %s: %w", f.Name, state.err)
+		if status.Err == nil && errors.Is(state.err, errStalled) {
+			status.Err = fmt.Errorf("read %s: %w", f.Name, state.err)
 		}
 
-		isNewest := r.Newest == &f
 		if f.Valid() {
-			r.NewestValid = &f
-		} else if r.NewestUnverified == nil && s.countsAsUnverified(f, state, isNewest) {
-			r.NewestUnverified = &f
+			status.NewestValid = &f
+		} else if status.NewestUnverified == nil && s.countsAsUnverified(f, state, isNewest) {
+			status.NewestUnverified = &f
 		}
 	}
 
 	if s.hasUsage() {
-		r.Usage = s.usage
-		r.UsageChange = s.usageChange
+		status.Usage = s.usage
+		status.UsageChange = s.usageChange
 	}
-	return r
+	return status
 }
 
 // countsAsUnverified reports whether a file that is not known to be valid still counts toward the
@@ -460,11 +463,11 @@ func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool
 	return !s.Config.Verify || awaitsFirstResult
 }
 
-// addProblems appends each problem unless r already has a problem with the same reason.
-func (r *StoreStatus) addProblems(problems ...Problem) {
+// addProblems appends each problem unless s already has a problem with the same reason.
+func (s *StoreStatus) addProblems(problems ...Problem) {
 	for _, p := range problems {
-		if !slices.ContainsFunc(r.Problems, func(other Problem) bool { return other.Reason == p.Reason }) {
-			r.Problems = append(r.Problems, p)
+		if !slices.ContainsFunc(s.Problems, func(other Problem) bool { return other.Reason == p.Reason }) {
+			s.Problems = append(s.Problems, p)
 		}
 	}
 }

@@ -188,7 +188,7 @@ func (p discoveryPolicy) validateURL(advertised string, local bool) (*url.URL, e
 	case u.Scheme != p.scheme:
 		return nil, fmt.Errorf("the scheme must be %s to match the configured endpoints", p.scheme)
 	case u.User != nil:
-		return nil, errors.New("the URL contains a user name")
+		return nil, errors.New("the URL contains a username")
 	case !hasPort || !endsAfterPort:
 		return nil, errors.New("the URL is not of the form scheme://host:port")
 	}

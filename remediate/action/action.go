@@ -23,7 +23,7 @@ import (
 // These names identify refusals by actions. They appear in run records and metrics in place of a guard name.
 const (
 	refusedKeep      = "keep"       // the revisions are too recent to compact, or their age is unknown
-	refusedOlderThan = "older_than" // too few events are old enough to end the alarm
+	refusedOlderThan = "older_than" // too few events are old enough to clear the alarm
 	refusedMaxKeys   = "max_keys"   // ending the alarm would require deleting more than max_keys events
 	refusedValues    = "values"     // the values are encrypted at rest or are not events
 )

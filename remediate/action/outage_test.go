@@ -82,7 +82,7 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 	})
 }
 
-// TestRecoverInVain checks that events are kept if deleting them cannot end the alarm and that no step is
+// TestRecoverInVain checks that events are kept if deleting them cannot clear the alarm and that no step is
 // repeated until keys are deleted.
 func TestRecoverInVain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

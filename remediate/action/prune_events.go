@@ -48,7 +48,7 @@ type pruner struct {
 
 	startRevision int64 // the newest revision when the run began
 
-	cannotFreeEnoughSpace bool               // deleting events cannot end the alarm
+	cannotFreeEnoughSpace bool               // deleting events cannot clear the alarm
 	refusal               *remediate.Blocked // names the setting, if any, that caused cannotFreeEnoughSpace
 }
 
@@ -222,7 +222,7 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 }
 
 // canFreeEnoughSpace reports whether deleting events can shrink a full database (remediate.IfEventsHelp). During a
-// NOSPACE alarm, the deletion must free enough space to end the alarm, and the first call also selects the
+// NOSPACE alarm, the deletion must free enough space to clear the alarm, and the first call also selects the
 // events to delete.
 func (p *pruner) canFreeEnoughSpace(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
@@ -248,7 +248,7 @@ func (p *pruner) canFreeEnoughSpace(ctx context.Context, c *remediate.RunContext
 }
 
 // selectOldest selects as many of the oldest events as a recovery needs to delete, or none if deleting events
-// cannot end the alarm. It reads at the compacted revision so that a repeated run or a second remediator
+// cannot clear the alarm. It reads at the compacted revision so that a repeated run or a second remediator
 // selects the same events.
 func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) error {
 	m, compacted, err := compactedRevision(ctx, c)
@@ -324,7 +324,7 @@ func surveyKeys(
 	return survey, nil
 }
 
-// explainShortfall finds the restriction that prevents the run from deleting enough events to end the alarm
+// explainShortfall finds the restriction that prevents the run from deleting enough events to clear the alarm
 // and returns a refusal that names it. It returns nil if no restriction is responsible. endsAlarm reports
 // whether an estimated database size is small enough.
 func explainShortfall(
@@ -399,7 +399,7 @@ func addKeys(
 				class, _ := filter.Classify(kv)
 				survey.Add(kv, class)
 			}
-			c.ReportProgress("checking whether deleting events can end the alarm: %d keys read", survey.Keys)
+			c.ReportProgress("checking whether deleting events can clear the alarm: %d keys read", survey.Keys)
 		}
 	}
 	return nil

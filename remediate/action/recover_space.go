@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// planRecoverSpace returns a plan to end the NOSPACE alarm or, if there is no alarm yet, to prevent it.
+// planRecoverSpace returns a plan to clear the NOSPACE alarm or, if there is no alarm yet, to prevent it.
 func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	if c.Outage {
 		return planRecovery(ctx, c)
@@ -28,7 +28,7 @@ func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.
 	return planPrevention(ctx, c)
 }
 
-// planRecovery returns a plan to end the NOSPACE alarm, following docs/runbooks/EtcdAlarmNoSpace.md.
+// planRecovery returns a plan to clear the NOSPACE alarm, following docs/runbooks/EtcdAlarmNoSpace.md.
 func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Observation)}
 	if !isAnyFull(c) {
@@ -263,11 +263,11 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	case pruned > 0:
 		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
 	case planned:
-		return fmt.Sprintf("Deleting the events under %s is not expected to end the alarm, so none were deleted.",
+		return fmt.Sprintf("Deleting the events under %s is not expected to clear the alarm, so none were deleted.",
 			phase.Prefix)
 	case c.Policy.PruneEvents == nil && mayHaveEvents:
 		return "Nothing was deleted. " +
-			"`etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
+			"`etcd_remediator run recover_space --prune-events` deletes the oldest events if that can clear the alarm."
 	default:
 		return "Nothing was deleted."
 	}

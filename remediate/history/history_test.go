@@ -135,16 +135,13 @@ func (s *store) Samples(string) []Sample { return s.kept }
 
 func (s *store) PutSamples(_ string, all []Sample) { s.kept = all }
 
-// TestRun checks that a slow observation does not shift the schedule and that a canceled observation is
-// ignored.
+// TestRun checks that a slow observation does not shift the schedule and that the cluster no longer
+// counts as stable once observations have stopped for longer than maxGap.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		calls := []time.Duration{}
-		observe := func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation {
-			if ctx.Err() != nil {
-				return nil
-			}
+		observe := func(_ context.Context, extra etcd.ObserveOption) *etcd.Observation {
 			if extra == 0 { // ignore the additional observation after a gap
 				calls = append(calls, time.Since(start))
 			}

@@ -342,9 +342,9 @@ func TestCannotHelp(t *testing.T) {
 	}
 }
 
-// TestEventsBetweenPods checks that events are deleted only if deleting them clears the alarm, regardless of
-// their share of the bytes. Two small pods take two database pages with or without their events, whereas
-// a large pod takes a second page only because of its event.
+// TestEventsBetweenPods checks that events are deleted only if that frees enough database pages to clear
+// the alarm, no matter how much of the data they account for. With small pods, each event fits in the unused
+// part of a pod's page, so deleting it frees nothing. With large pods, each event spills into a second page.
 func TestEventsBetweenPods(t *testing.T) {
 	t.Parallel()
 
@@ -396,7 +396,7 @@ func TestEventsOfAnotherAPIServer(t *testing.T) {
 	keys := c.count("/")
 
 	_, run := c.run("run", "recover_space", "--yes")
-	expectContains(t, run.Reason, "under /registry/events/ is not expected to end the alarm",
+	expectContains(t, run.Reason, "under /registry/events/ is not expected to clear the alarm",
 		"--events-prefix=/tenants/b/registry/events/")
 	c.expectCount("/", keys)
 

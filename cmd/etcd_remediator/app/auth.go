@@ -54,7 +54,7 @@ func (e *engine) withAuthorization(admin bool, next http.HandlerFunc) http.Handl
 		if status, reason := e.authorize(r, admin); status != 0 {
 			w.Header()["WWW-Authenticate"] = []string{
 				`Bearer realm="etcd_remediator"`,
-				`Basic realm="any user name, with the token as the password"`,
+				`Basic realm="any username, with the token as the password"`,
 			}
 			e.reject(w, r, status, reason)
 			return
@@ -114,7 +114,7 @@ func (e *engine) checkToken(r *http.Request, admin bool) (status int, reason str
 }
 
 // requestToken returns the request's bearer token. Because browsers can prompt only for basic
-// authentication, a basic authentication password is also accepted as the token, with any user name.
+// authentication, a basic authentication password is also accepted as the token, with any username.
 func requestToken(r *http.Request) string {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Bearer") {
@@ -133,7 +133,7 @@ func (e *engine) caller(r *http.Request) string {
 		return display.Sanitize(identity(r, user, cfg), maxCallerLength)
 	}
 
-	// The user name is unverified if authentication is disabled or uses tokens, so leave it out.
+	// The username is unverified if authentication is disabled or uses tokens, so leave it out.
 	authenticated, _ := requiresAuthentication(*e.Web.WebConfigFile, cfg)
 	if !authenticated || usesTokens(cfg) {
 		user = ""

@@ -22,7 +22,7 @@ func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 	}
 
 	flag("etcd.endpoints", "Comma-separated client URLs of the etcd members. "+
-		"As with etcdctl, HOST:PORT and Unix sockets are also accepted. Repeatable.").
+		"As with etcdctl, HOST:PORT and Unix sockets are also accepted. Can be repeated.").
 		SetValue((*endpointList)(&c.Endpoints))
 	flag("etcd.discover", "Also connect to the client URLs in the member list. (default: "+discoverDefault+")").
 		Default(strconv.FormatBool(c.Discover)).BoolVar(&c.Discover)

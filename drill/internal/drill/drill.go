@@ -179,48 +179,48 @@ func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
 
-	report := d.Store.Status()
-	if report.NewestValid == nil {
-		return nil, d.noValidSnapshotError(report)
+	status := d.Store.Status()
+	if status.NewestValid == nil {
+		return nil, d.noValidSnapshotError(status)
 	}
-	if report.NewestValid.Name != report.Newest.Name {
+	if status.NewestValid.Name != status.Newest.Name {
 		d.Log.Warn("the newest snapshot is invalid or cannot be verified, using an older one",
-			"newest", report.Newest.Name, "used", report.NewestValid.Name)
+			"newest", status.Newest.Name, "used", status.NewestValid.Name)
 	}
-	d.result.Snapshot = report.NewestValid.Name
-	return report.NewestValid, nil
+	d.result.Snapshot = status.NewestValid.Name
+	return status.NewestValid, nil
 }
 
 // noValidSnapshotError explains why there is nothing to restore. It returns a FailedError if the snapshots
 // are missing or invalid, and a plain error if they could not be verified.
-func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
-	for _, p := range r.Problems {
+func (d *drill) noValidSnapshotError(status backup.StoreStatus) error {
+	for _, p := range status.Problems {
 		if p.Reason == backup.ReasonUnreadable {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
 		}
 	}
-	for _, f := range []*backup.File{r.Newest, r.NewestUnverified} {
+	for _, f := range []*backup.File{status.Newest, status.NewestUnverified} {
 		if f != nil && f.Verification != nil && f.Verification.SkipReason != nil {
 			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.SkipReason)
 		}
 	}
 
 	switch {
-	case r.Err != nil:
-		return r.Err
-	case r.FileCount == 0 && len(r.Problems) > 0:
-		return member.FailedErrorf("no snapshot in the store: %w", &r.Problems[0])
-	case r.FileCount == 0:
+	case status.Err != nil:
+		return status.Err
+	case status.FileCount == 0 && len(status.Problems) > 0:
+		return member.FailedErrorf("no snapshot in the store: %w", &status.Problems[0])
+	case status.FileCount == 0:
 		return member.FailedErrorf("no snapshot in the store")
-	case r.Newest == nil:
+	case status.Newest == nil:
 		return errors.New("every snapshot in the store was modified recently and may be incomplete")
 	}
 
-	d.result.Snapshot = r.Newest.Name
-	if v := r.Newest.Verification; v != nil {
+	d.result.Snapshot = status.Newest.Name
+	if v := status.Newest.Verification; v != nil {
 		return member.FailedErrorf("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
 	}
-	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
+	return fmt.Errorf("cannot verify %s: it changed during the verification", status.Newest.Name)
 }
 
 const mib = 1 << 20

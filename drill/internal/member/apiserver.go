@@ -131,7 +131,7 @@ func writeAPIServerConfig(ctx context.Context) (*rest.Config, []string, error) {
 		"tls.crt":     string(certificate),
 		"tls.key":     string(key),
 		"egress.yaml": egressConfig,
-		"tokens.csv":  token + ",drill,drill\n", // token, user name, UID
+		"tokens.csv":  token + ",drill,drill\n", // token, username, UID
 	}
 	for name, text := range files {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {

@@ -9,7 +9,7 @@ import "github.com/etcdops/etcdops/internal/metric"
 
 const prefix = "etcdops_remediation_"
 
-// The metrics of etcd_remediator.
+// Metrics exported by etcd_remediator.
 var (
 	Runs = counter(
 		"runs_total",
