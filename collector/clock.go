@@ -59,7 +59,7 @@ const (
 	clockMaxFailures = 3
 
 	clockRequestTimeout = 3 * time.Second
-	clockTurnTimeout    = time.Second            // how long a hung request can block other members' samples
+	clockSlotTimeout    = time.Second            // how long a hung request can block other members' samples
 	clockReadyTimeout   = 200 * time.Millisecond // how long a scrape waits for the first samples
 	clockIdleTimeout    = time.Minute            // how long sampling continues after the last scrape
 )
@@ -142,14 +142,14 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 		return clockInterval
 	}
 
-	turn, err := m.limit.Wait(ctx, clockTurnTimeout)
+	slot, err := m.limit.Wait(ctx, clockSlotTimeout)
 	if err != nil { // the job is being stopped
 		return 0
 	}
 	ctx, cancel := context.WithTimeout(ctx, clockRequestTimeout)
 	defer cancel()
 	reading, err := client.ServerTime(ctx)
-	turn.End()
+	slot.Release()
 
 	m.mu.Lock()
 	defer m.mu.Unlock()

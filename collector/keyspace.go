@@ -74,8 +74,8 @@ const (
 	maxScanDelay = 15 * time.Minute
 	// maxIdleScans is how many scan intervals may pass without a scrape before scanning stops.
 	maxIdleScans = 10
-	// scanTurnTimeout is how long a hung request can delay the scans of other prefixes.
-	scanTurnTimeout = 3 * time.Second
+	// scanSlotTimeout is how long a hung request can delay the scans of other prefixes.
+	scanSlotTimeout = 3 * time.Second
 )
 
 func keyspaceCollector() Spec {
@@ -263,11 +263,11 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 // scan counts the keys once and returns the delay until the next scan. If a member fails, scan tries the
 // next member.
 func (k *Keyspace) scan(ctx context.Context) time.Duration {
-	turn, err := k.limit.Wait(ctx, scanTurnTimeout)
+	slot, err := k.limit.Wait(ctx, scanSlotTimeout)
 	if err != nil { // the job is being stopped
 		return 0
 	}
-	defer turn.End()
+	defer slot.Release()
 
 	k.mu.Lock()
 	o := k.lastObservation
@@ -283,7 +283,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 			continue
 		}
 
-		api := turnClient{client: client, turn: turn}
+		api := slotClient{client: client, slot: slot}
 		result, err := k.counter.Scan(ctx, api)
 		requestTime += result.RequestTime
 
@@ -320,16 +320,16 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	return k.nextDelay(requestTime)
 }
 
-// turnClient lets a scan keep its slot in Limits.KeyCounts for as long as the member keeps responding.
-type turnClient struct {
+// slotClient lets a scan keep its slot in Limits.KeyCounts for as long as the member keeps responding.
+type slotClient struct {
 	client *etcd.Client
-	turn   *limit.Turn
+	slot   *limit.Slot
 }
 
 // Range implements keyspace.API.
-func (c turnClient) Range(ctx context.Context, request etcd.RangeRequest) (etcd.RangeResponse, error) {
-	c.turn.Extend(scanTurnTimeout)
-	defer c.turn.Extend(scanTurnTimeout)
+func (c slotClient) Range(ctx context.Context, request etcd.RangeRequest) (etcd.RangeResponse, error) {
+	c.slot.Extend(scanSlotTimeout)
+	defer c.slot.Extend(scanSlotTimeout)
 
 	return c.client.Range(ctx, request)
 }

@@ -53,8 +53,8 @@ const (
 	// maxScrapes limits concurrent scrapes of a cluster so that monitoring cannot overload etcd. Identical
 	// scrapes count as a single scrape.
 	maxScrapes = 10
-	// connectTurnTimeout is how long one cluster's first scrape can hold up another cluster's first scrape.
-	connectTurnTimeout = time.Second
+	// connectSlotTimeout is how long one cluster's first scrape can hold up another cluster's first scrape.
+	connectSlotTimeout = time.Second
 	// maxResponseReserve is the maximum time that a scrape reserves for writing its response.
 	maxResponseReserve = 500 * time.Millisecond
 	// requestsCollector is the collector label for the etcd requests that all collectors share.
@@ -135,14 +135,14 @@ func (s *Scraper) Last() *Results { return s.last.Load() }
 // Start runs the first scrape, which opens the connections, starts counting keys, and populates the status
 // page.
 //
-// If Limits.Connecting is set, Start first waits for its turn. Other scrapes send no requests until that
+// If Limits.Connecting is set, Start first waits for a slot. Other scrapes send no requests until that
 // wait is over, so Start must then be called exactly once.
 func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
-	turn, err := s.connecting.Wait(ctx, connectTurnTimeout)
+	slot, err := s.connecting.Wait(ctx, connectSlotTimeout)
 	if err != nil {
 		return
 	}
-	defer turn.End()
+	defer slot.Release()
 
 	if s.started != nil {
 		close(s.started)

@@ -753,13 +753,13 @@ func newObjectStore(t *testing.T, objects bucketReader, prefix string) *Store {
 	return s
 }
 
-// TestLimit makes three stores share a single turn. The first store hangs and must give up its turn. The
-// other two make slow progress for longer than maxReadStall and must keep their turns.
+// TestLimit makes three stores share a single slot. The first store hangs and must give up its slot. The
+// other two make slow progress for longer than maxReadStall and must keep their slots.
 func TestLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		snapshot := etcdSnapshot(t)
 		const readTime = 20 * time.Second
-		turns := limit.New(1)
+		slots := limit.New(1)
 		start := time.Now()
 
 		var began [3]time.Duration // when each store started its download
@@ -777,7 +777,7 @@ func TestLimit(t *testing.T) {
 			}
 
 			s := newObjectStore(t, objects, "")
-			s.Limit = turns
+			s.Limit = slots
 			must(t, s.Refresh(t.Context()))
 
 			stores.Go(func() {

@@ -32,8 +32,8 @@ const (
 	maxInvalid       = 10
 	maxRecentInvalid = 100
 
-	// maxReadStall is how long a read may stall before it loses its turn under Store.Limit to another
-	// store. A read that resumes later waits for a new turn.
+	// maxReadStall is how long a read may stall before its slot in Store.Limit is released for other
+	// stores. If the read resumes, it must acquire a slot again.
 	maxReadStall = 5 * time.Second
 
 	// maxUsageDirectories limits the size of the usage breakdown that stays in memory between backups.
@@ -192,7 +192,7 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 	}
 }
 
-// verifyWithLimit waits for a turn under s.Limit and then verifies a file. It returns an error only if
+// verifyWithLimit waits for a slot under s.Limit and then verifies a file. It returns an error only if
 // ctx is done.
 func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err error) {
 	first, err := s.Limit.Wait(ctx, maxReadStall)
@@ -200,17 +200,17 @@ func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err er
 		return false, err
 	}
 
-	var turn atomic.Pointer[limit.Turn] // atomic because a stalled read can outlive this function
-	turn.Store(first)
-	defer func() { turn.Load().End() }()
+	var slot atomic.Pointer[limit.Slot] // atomic because a stalled read can outlive this function
+	slot.Store(first)
+	defer func() { slot.Load().Release() }()
 
-	// keepTurn is called as the read progresses. It extends the turn, or waits for a new turn after a stall.
-	keepTurn := func(int64) {
-		if turn.Load().Extend(maxReadStall) {
+	// keepSlot is called as the read progresses. It extends the slot, or waits for a new slot after a stall.
+	keepSlot := func(int64) {
+		if slot.Load().Extend(maxReadStall) {
 			return
 		}
 		if again, err := s.Limit.Wait(ctx, maxReadStall); err == nil {
-			turn.Store(again)
+			slot.Store(again)
 		}
 	}
 
@@ -221,7 +221,7 @@ func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err er
 		return false, nil
 	}
 
-	v, err := s.verifyFile(ctx, f, keepTurn)
+	v, err := s.verifyFile(ctx, f, keepSlot)
 	if ctx.Err() != nil {
 		return false, ctx.Err()
 	}

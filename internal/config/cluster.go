@@ -320,8 +320,9 @@ type Keyspace struct {
 	Prefix string `yaml:"prefix"`
 	// Interval between scans of the prefix.
 	Interval time.Duration `yaml:"interval" default:"1m"`
-	// Maximum number of groups that get their own series. Keys are grouped by resource, and events by namespace. The
-	// remaining groups are combined into `__other__`.
+	// Maximum number of groups to export as separate series. The largest groups are kept, and the rest
+	// are combined into `__other__`. A group is the path segment after the prefix, such as a resource
+	// under `/registry/` or a namespace under `/registry/events/`.
 	MaxGroups int `yaml:"max_groups" default:"200"`
 }
 

@@ -12,17 +12,17 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// Limiter grants turns in the order in which they were requested. A nil Limiter grants every turn immediately.
+// Limiter grants slots in the order in which they were requested. A nil Limiter grants every slot immediately.
 type Limiter struct {
 	slots *semaphore.Weighted
 }
 
-// New returns a Limiter that allows n concurrent turns.
+// New returns a Limiter that allows n concurrent slots.
 func New(n int) *Limiter { return &Limiter{slots: semaphore.NewWeighted(int64(n))} }
 
-// Wait blocks until a turn is available. The turn expires after d unless it is extended. If ctx is done
+// Wait blocks until a slot is available. The slot expires after d unless it is extended. If ctx is done
 // first, Wait returns ctx.Err().
-func (l *Limiter) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
+func (l *Limiter) Wait(ctx context.Context, d time.Duration) (*Slot, error) {
 	release := func() {}
 	if l != nil {
 		if err := l.slots.Acquire(ctx, 1); err != nil {
@@ -31,28 +31,28 @@ func (l *Limiter) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 		release = sync.OnceFunc(func() { l.slots.Release(1) })
 	}
 
-	return &Turn{release: release, expiry: time.AfterFunc(d, release)}, nil
+	return &Slot{release: release, expiry: time.AfterFunc(d, release)}, nil
 }
 
-// Turn holds a slot in a Limiter. When a turn expires, its work continues, but the slot goes to the next
-// caller.
-type Turn struct {
+// Slot is the right to do one unit of work under a Limiter. When a slot expires, its work
+// continues, but the next caller can start.
+type Slot struct {
 	release func()
 	expiry  *time.Timer
 }
 
-// Extend resets the turn to expire after d. It returns false if the turn has already expired or ended.
-func (t *Turn) Extend(d time.Duration) bool {
-	if !t.expiry.Stop() {
+// Extend resets the slot to expire after d. It returns false if the slot has already expired or been released.
+func (s *Slot) Extend(d time.Duration) bool {
+	if !s.expiry.Stop() {
 		return false
 	}
 
-	t.expiry.Reset(d)
+	s.expiry.Reset(d)
 	return true
 }
 
-// End releases the turn. It is safe to call more than once.
-func (t *Turn) End() {
-	t.expiry.Stop()
-	t.release()
+// Release frees the slot. It is safe to call more than once.
+func (s *Slot) Release() {
+	s.expiry.Stop()
+	s.release()
 }

@@ -323,11 +323,11 @@ func (f *Facts) checkRecords(report Report) {
 
 // Tally counts the work of one or more schedules.
 type Tally struct {
-	Runs    int
-	Refused int
-	Steps   int      // steps that sent a request
-	Hit     []string // the action of each step during which a fault started
-	During  int      // other steps that sent a request while a fault was in effect
+	Runs               int
+	Refused            int
+	Steps              int      // steps that sent a request
+	InterruptedActions []string // the action of each step during which a fault started
+	StepsDuringFault   int      // other steps that sent a request while a fault was in effect
 }
 
 // Add adds a schedule's facts to the tally.
@@ -348,21 +348,24 @@ func (t *Tally) Add(f *Facts) {
 
 	for step, sent := range requests {
 		t.Steps++
+		interrupted := slices.ContainsFunc(f.Hits, func(h Hit) bool { return slices.Contains(sent, h.Request) })
+		startedDuringFault := slices.ContainsFunc(f.Hits, func(h Hit) bool { return h.contains(sent[0].From) })
+
 		switch {
-		case slices.ContainsFunc(f.Hits, func(h Hit) bool { return slices.Contains(sent, h.Request) }):
-			t.Hit = append(t.Hit, step.Action)
-		case slices.ContainsFunc(f.Hits, func(h Hit) bool { return h.contains(sent[0].From) }):
-			t.During++
+		case interrupted:
+			t.InterruptedActions = append(t.InterruptedActions, step.Action)
+		case startedDuringFault:
+			t.StepsDuringFault++
 		}
 	}
 }
 
 func (t *Tally) String() string {
 	kinds := map[string]int{}
-	for _, kind := range t.Hit {
+	for _, kind := range t.InterruptedActions {
 		kinds[kind]++
 	}
 
 	return fmt.Sprintf("a fault hit %d of %d steps %s, and %d more ran during a fault; %d of %d runs were refused",
-		len(t.Hit), t.Steps, strings.TrimPrefix(fmt.Sprint(kinds), "map"), t.During, t.Refused, t.Runs)
+		len(t.InterruptedActions), t.Steps, strings.TrimPrefix(fmt.Sprint(kinds), "map"), t.StepsDuringFault, t.Refused, t.Runs)
 }

@@ -57,7 +57,7 @@ const (
 	// campaignPollInterval is how often a replica checks whether it should campaign and whether it has won.
 	campaignPollInterval = 250 * time.Millisecond
 
-	// preflightInterval is the average time between a cluster's preflights.
+	// preflightInterval is the average time between a cluster's preflight checks.
 	preflightInterval = time.Minute
 
 	// maxStaggerDelay is the longest that connecting to one cluster, or running its preflight, may hold up
@@ -176,8 +176,9 @@ func addressHash(c config.Cluster) string {
 // samples, even across a restart.
 func (c *cluster) sampleKey() string { return c.name + "@" + c.base.EndpointsHash }
 
-// watch starts the goroutines that observe a cluster and, in the serve command, run its preflights and
-// its election. Clusters connect one at a time, which also spreads their observations over time.
+// watch starts observing a cluster in the background. In the serve command, it also starts the
+// preflight checks and joins the leader election. Startup is staggered so that clusters are not all
+// polled at once.
 func (e *engine) watch(ctx context.Context, c *cluster) {
 	ctx, c.stop = context.WithCancel(ctx)
 

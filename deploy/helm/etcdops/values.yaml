@@ -67,14 +67,14 @@ exporter:
   # Port to listen on, in the host network.
   port: 10379
   # Existing Secret for TLS and basic authentication, with the keys web.yml, tls.crt, tls.key,
-  # ca.crt, username and password. If empty, the chart creates a Secret and keeps it across upgrades.
+  # ca.crt, username, and password. If empty, the chart creates a Secret and keeps it across upgrades.
   existingSecret: ""
   # Existing Secret with a dedicated etcd client certificate (tls.crt and tls.key). If empty,
   # kubeadm's healthcheck-client certificate is used. See docs/security.md.
   certificateSecret: ""
   # Additional command-line flags. They also apply to the fleet exporters.
   args: []
-  # Resource requests and limits. The exporter uses up to about 110 MB, or more to verify backups.
+  # Resource requests and limits. Scraping needs about 45 MB of memory. Verifying backups needs more.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
@@ -130,7 +130,7 @@ remediator:
     rescue:
       matchers: ['alertname="EtcdQuorumLost"']
       action: snapshot
-  # Additional `remediation` fields, such as `windows`, `prometheus` and `election`.
+  # Additional `remediation` fields, such as `windows`, `prometheus`, and `election`.
   extra: {}
   # Resource requests and limits. The remediator uses up to about 90 MB.
   resources:
