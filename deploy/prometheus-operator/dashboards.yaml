@@ -87,7 +87,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: Only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
+          "description": "The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -5208,7 +5208,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: Only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
+          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
           "fieldConfig": {
             "defaults": {
               "color": {

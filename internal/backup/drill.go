@@ -4,7 +4,6 @@ package backup
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -60,15 +59,23 @@ func WriteDrillResult(name string, d DrillResult) error {
 	if err != nil {
 		return err
 	}
+	defer os.Remove(file.Name()) // has no effect after the rename
+	defer file.Close()
 
-	_, writeErr := file.Write(append(text, '\n'))
-	// The file must be readable by the exporter, which runs as a different user.
-	if err := errors.Join(writeErr, file.Chmod(0o644), file.Sync(), file.Close()); err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
+	// The exporter runs as a different user and must be able to read the file.
+	if err := file.Chmod(0o644); err != nil {
+		return err
 	}
 
-	if err := os.Rename(file.Name(), name); err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
+	if _, err := file.Write(append(text, '\n')); err != nil {
+		return err
 	}
-	return nil
+	if err := file.Sync(); err != nil {
+		return err
+	}
+	if err := file.Close(); err != nil {
+		return err
+	}
+
+	return os.Rename(file.Name(), name)
 }

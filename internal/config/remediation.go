@@ -169,7 +169,8 @@ type Policy struct {
 	// Whether to defragment even if the free disk space is unknown. To have the free space checked instead, set
 	// `data_dirs` or `require_queries`.
 	AcceptUnknownDisk bool `yaml:"accept_unknown_disk"`
-	// PromQL expressions to evaluate before a run. The run is refused unless every expression returns a result.
+	// PromQL expressions to evaluate before a run and again before each step. The run is refused or
+	// stopped unless every expression returns at least one series.
 	RequireQueries []string `yaml:"require_queries"`
 	// Maximum age of the newest verified snapshot before events are deleted. If no snapshot is recent enough, the
 	// run takes one first, or refuses to delete events if none of the stores in `backups` is a directory. Set this to

@@ -112,7 +112,7 @@ function(config, d, chosen) config {
     - **unknown**: The health of a member is not known.
     - **warning**: A warning alert is firing.
     - **pending**: An alert is pending, but not yet firing.
-    - **no alerts**: Only API server metrics are available.
+    - **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.
     - **healthy**: All members are healthy, and no alert is firing or pending.
   |||,
 

@@ -269,7 +269,7 @@ func TestTwoNames(t *testing.T) {
 	c.fragment()
 
 	f := newTenants(t, defragPolicy)
-	edit(t, f.file, "enabled: false", "enabled: true")
+	enableElection(t, f.file)
 	f.write("tenant-a", c.Member(0).ClientURL())
 	f.write("tenant-b", c.Member(0).ClientURL())
 	s := serve(t, f.file, "--mode=enforce", allowUnauthenticated)

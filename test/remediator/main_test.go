@@ -183,7 +183,7 @@ func (c *cluster) startReplica(mode string, policies ...string) *server {
 	c.t.Helper()
 
 	c.configure(nil, policies...)
-	edit(c.t, c.file, "enabled: false", "enabled: true")
+	enableElection(c.t, c.file)
 	return serve(c.t, c.file, "--mode="+mode, allowUnauthenticated)
 }
 
@@ -239,6 +239,12 @@ func edit(t *testing.T, file, from, to string) {
 		t.Fatalf("%q is missing from:\n%s", from, text)
 	}
 	must(t, os.WriteFile(file, []byte(strings.Replace(string(text), from, to, 1)), 0o600))
+}
+
+// enableElection turns on leader election, which is disabled in the configuration files that the tests write.
+func enableElection(t *testing.T, file string) {
+	t.Helper()
+	edit(t, file, "election: {enabled: false}", "election: {enabled: true}")
 }
 
 func (c *cluster) client() *clientv3.Client {

@@ -32,7 +32,7 @@ func TestOnControlPlaneNode(t *testing.T) {
 	clusters := fmt.Sprintf(
 		"clusters: [{name: lab, kubeadm_manifest: %q, discover: true, exporter_per_member: true}]\n", manifest)
 	c.file = writeConfig(t, clusters, defragPolicy, rescuePolicy)
-	edit(t, c.file, "enabled: false", "enabled: true")
+	enableElection(t, c.file)
 	state := filepath.Join(filepath.Dir(c.file), "state")
 	edit(t, c.file, state, "state") // relative to the configuration file
 	must(t, os.Mkdir(state, 0o700), os.Chmod(state, 0o755))

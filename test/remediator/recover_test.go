@@ -269,7 +269,7 @@ func TestMemberCutOff(t *testing.T) {
 func TestNoQuorum(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, QuotaBytes: quota}, recoverPolicy, snapshotPolicy)
-	edit(t, c.file, "enabled: false", "enabled: true")
+	enableElection(t, c.file)
 	c.fillWithHistory()
 	must(t, c.Member(1).Kill())
 

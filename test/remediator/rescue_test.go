@@ -205,7 +205,7 @@ func TestRescueWithStore(t *testing.T) {
 	const policy = rescuePolicy + ", max_runs_per_day: 2, snapshot: {store: local, keep: 1}"
 	c := start(t, lab.Options{Members: 2, QuotaBytes: 2 << 20}, policy)
 	c.addSetting("windows: [{years: ['2001']}]")
-	edit(t, c.file, "enabled: false", "enabled: true")
+	enableElection(t, c.file)
 	s := c.startEnforcing()
 
 	if run := s.fireAndAwait(quorumLost); run.Outcome != remediate.NothingToDo || len(c.snapshots()) > 0 {

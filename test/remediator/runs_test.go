@@ -182,7 +182,7 @@ func TestLongDefragKeepsLease(t *testing.T) {
 	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, recoverPolicy)
 	member := c.Member(c.leader())
 	edit(t, c.file, strings.Join(c.Endpoints(), ", ")+"]", member.ClientURL()+"]\n    discover: true")
-	edit(t, c.file, "enabled: false", "enabled: true")
+	enableElection(t, c.file)
 	s := c.startEnforcing()
 	s.awaitMetric("leader", 1)
 

@@ -21,8 +21,8 @@ var (
 	)
 	Refused = counter(
 		"refused_total",
-		"Total number of refused runs, by the first guard that refused the run. Each retry for the same "+
-			"alert is counted separately.",
+		"Total number of refused runs, by guard. If several guards refuse a run, the one whose refusal "+
+			"lasts longest is reported. Each retry for the same alert is counted separately.",
 		"cluster", "policy", "guard",
 	)
 	Blocked = gauge(
