@@ -79,7 +79,7 @@ func TestClusterFiles(t *testing.T) {
 		e.scrape(t, "/probe?cluster=b").has(`exporter_cluster_config_valid{name="b"} 0`),
 		e.get(t, "/sd/native").has(http.StatusOK, `"team":"red"`),
 		e.get(t, "/native?cluster=b&url="+url).has(http.StatusNotFound),
-		e.get(t, "/?cluster=b").has(http.StatusOK, "cert_file", "not monitored"),
+		e.get(t, "/?cluster=b").has(http.StatusOK, "cert_file", "there is no data for the cluster"),
 		e.reload(t).has(http.StatusOK, "cluster b has an invalid configuration"),
 	)
 
