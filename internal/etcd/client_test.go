@@ -20,6 +20,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
 	"github.com/etcdops/etcdops/internal/config"
@@ -97,6 +98,11 @@ func TestMemberRestarts(t *testing.T) {
 		if reason, err := scrape(t, c, longTimeout); reason != ReasonRefused {
 			t.Errorf("stopped member: reason %q (%v), want refused", reason, err)
 		}
+
+		// gRPC fails the requests just before it leaves the Connecting state. Unlike real scrapes, the next
+		// one could start within that moment and get the same error without dialing.
+		grpcConn := c.Client("https://" + server.address).conn.client.ActiveConnection()
+		grpcConn.WaitForStateChange(t.Context(), connectivity.Connecting)
 	}
 
 	server.start(t, conf)
