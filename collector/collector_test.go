@@ -134,6 +134,11 @@ func TestStatusHealthMembersAlarms(t *testing.T) {
 			want:      map[string]float64{`endpoint_db_quota_bytes{url="https://m1:2379"}`: absent},
 			wantErr:   errUnknownQuota,
 		},
+		"disabled quota": {
+			collector: "status",
+			change:    func(o *etcd.Observation) { o.Endpoints[0].Quota = -1 },
+			want:      map[string]float64{`endpoint_db_quota_bytes{url="https://m1:2379"}`: absent},
+		},
 		"health": {
 			collector: "health",
 			change: func(o *etcd.Observation) {

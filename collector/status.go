@@ -169,9 +169,10 @@ func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 		member, _ := o.Member(e.Status.MemberID) // without a member list, the name is empty
 		addStatus(out, e.URL, member.Name, e.Status)
 
+		// A negative value means that the quota is disabled, which is not an error.
 		if e.Quota > 0 {
 			out.Add(endpointDBQuotaBytes, float64(e.Quota), e.URL)
-		} else {
+		} else if e.Quota == 0 {
 			errs = append(errs, fmt.Errorf("%s: %w", e.URL, errUnknownQuota))
 		}
 	}
