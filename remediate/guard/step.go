@@ -305,7 +305,7 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 	settings := destination.Config
 	dir := settings.Directory()
 
-	if matches, _ := path.Match(settings.Pattern, c.SnapshotName()); !matches {
+	if matches, _ := path.Match(path.Clean(settings.Pattern), c.SnapshotName()); !matches {
 		return remediate.Refuse("store %s would ignore files named %s-TIME.db because its pattern is %q",
 			settings.Name, c.ClusterName, settings.Pattern)
 	}

@@ -361,6 +361,6 @@ func guardStore(t *testing.T) {
 	edit(t, c.file, "name: local,", "name: local, pattern: '*.snapshot',")
 	c.expectRefusal("store", "would ignore files", "snapshot")
 
-	edit(t, c.file, "*.snapshot", "*.db")
+	edit(t, c.file, "*.snapshot", "./*.db") // matches only the files at the top level, where snapshots are written
 	c.expectSuccess("snapshot")
 }
