@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	toolkit "github.com/prometheus/exporter-toolkit/web"
 
 	"github.com/etcdops/etcdops/internal/config"
@@ -205,5 +206,20 @@ func TestProblems(t *testing.T) {
 
 	if strings.Contains(all, ": old") {
 		t.Errorf("a failure is listed even though a later run succeeded:\n%s", all)
+	}
+}
+
+// TestRunDurations checks that the wait for an approval is not reported as the duration of a run.
+func TestRunDurations(t *testing.T) {
+	wantSeries := map[remediate.Outcome]int{remediate.Succeeded: 1, remediate.AwaitingApproval: 0, remediate.Expired: 0}
+
+	for outcome, want := range wantSeries {
+		m := newMetrics(&engine{clusters: []*cluster{{name: "prod"}}})
+		start := time.Now()
+		m.recordRun(&remediate.Run{Cluster: "prod", Outcome: outcome, StartedAt: start, FinishedAt: start.Add(time.Hour)})
+
+		if got := testutil.CollectAndCount(m.durations); got != want {
+			t.Errorf("%s: got %d duration series, want %d", outcome, got, want)
+		}
 	}
 }

@@ -122,7 +122,8 @@ func (m *metrics) recordRun(r *remediate.Run) {
 		m.refused.WithLabelValues(r.Cluster, r.Policy, r.RefusedBy).Inc()
 	}
 
-	executed := r.Outcome != remediate.AwaitingApproval && !r.StartedAt.IsZero()
+	unapproved := r.Outcome == remediate.AwaitingApproval || r.Outcome == remediate.Expired
+	executed := !unapproved && !r.StartedAt.IsZero()
 	if !executed {
 		return
 	}
