@@ -944,6 +944,41 @@ func TestGCS(t *testing.T) {
 	}
 }
 
+// TestConfigFileChanges checks that a store picks up rotated credentials, but keeps its initial prefix.
+func TestConfigFileChanges(t *testing.T) {
+	requests := make(chan *http.Request, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests <- r
+		_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+	}))
+	defer server.Close()
+
+	file := filepath.Join(t.TempDir(), "objstore.yml")
+	writeConfig := func(accessKey, prefix string) {
+		const format = `{type: S3, prefix: %q, config: {
+			bucket: etcd, endpoint: %q, region: r, insecure: true, access_key: %q, secret_key: s}}`
+		must(t, os.WriteFile(file, fmt.Appendf(nil, format, prefix, server.Listener.Addr(), accessKey), 0o600))
+	}
+
+	for initialPrefix, wantPrefix := range map[string]string{"": "", "prod": "prod/"} {
+		writeConfig("old-key", initialPrefix)
+		cfg := Config{Pattern: DefaultPattern, ObjStore: &config.ObjStore{ConfigFile: file}}
+		store, err := New(cfg, slog.New(slog.DiscardHandler))
+		must(t, err)
+
+		writeConfig("new-key", "staging")
+		must(t, store.Refresh(t.Context()))
+
+		request := <-requests
+		if got := request.Header.Get("Authorization"); !strings.Contains(got, "Credential=new-key/") {
+			t.Errorf("got authorization %q, want the rotated access key", got)
+		}
+		if got := request.URL.Query().Get("prefix"); got != wantPrefix {
+			t.Errorf("got prefix %q, want %q", got, wantPrefix)
+		}
+	}
+}
+
 // TestErrorsHideSecrets checks that errors about an object store configuration do not leak credentials.
 func TestErrorsHideSecrets(t *testing.T) {
 	const secret = "hunter2"
