@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/etcdops/etcdops/remediate"
 )
 
@@ -163,6 +165,13 @@ func TestBroken(t *testing.T) {
 			name:   "pod deleted",
 			change: func(f *Facts) { f.Requests[prune].Deletes[pod] = 2 },
 			want:   []string{onlyEvents, recordsMatch},
+		},
+		{
+			name: "range that includes the Kubernetes keys deleted",
+			change: func(f *Facts) {
+				f.Requests[prune].addDelete(&pb.DeleteRangeRequest{Key: []byte("/"), RangeEnd: []byte("0")}, nil)
+			},
+			want: []string{onlyEvents, recordsMatch},
 		},
 		{
 			name:   "no condition",
