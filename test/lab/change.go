@@ -183,12 +183,7 @@ func (l *Lab) waitForStorageVersion(ctx context.Context) error {
 				continue
 			}
 
-			client, err := l.client(m)
-			if err != nil {
-				return err
-			}
-
-			status, err := client.Status(ctx, m.clientURL)
+			status, err := l.status(ctx, m)
 			if err != nil {
 				return err
 			}
@@ -403,12 +398,7 @@ func (l *Lab) waitForAlarmState(ctx context.Context, wantAlarm bool) error {
 				continue
 			}
 
-			client, err := l.client(m)
-			if err != nil {
-				return err
-			}
-
-			status, err := client.Status(ctx, m.clientURL)
+			status, err := l.status(ctx, m)
 			if err != nil {
 				return err
 			}

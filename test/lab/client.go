@@ -185,3 +185,13 @@ func (m *Member) leader(ctx context.Context) (uint64, error) {
 	m.id = status.Header.MemberId
 	return status.Leader, nil
 }
+
+// status calls the Status RPC on a member.
+func (l *Lab) status(ctx context.Context, m *Member) (*clientv3.StatusResponse, error) {
+	client, err := l.client(m)
+	if err != nil {
+		return nil, err
+	}
+
+	return client.Status(ctx, m.clientURL)
+}
