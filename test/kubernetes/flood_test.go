@@ -242,17 +242,21 @@ func TestAPIServerStopFlood(t *testing.T) {
 // TestAPIServerStopFloodNoSpace starts applying the policy while the NOSPACE alarm is active. The
 // flood continues during the recovery and must not fill the database again.
 func TestAPIServerStopFloodNoSpace(t *testing.T) {
-	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
-	a := newAPIServer(t, w)
-	i := install(t, w)
-	r := newFloodRunbook(t, a)
-	a.createNamespace(t, "shop")
-	create := a.creators(t, "shop")
+	cluster := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
+	server := newAPIServer(t, cluster)
+	release := install(t, cluster)
+	runbook := newFloodRunbook(t, server)
+	server.createNamespace(t, "shop")
+	create := server.creators(t, "shop")
 	awaitNoSpace(t, create["Event"])
 
 	var background errgroup.Group
 	t.Cleanup(func() { _ = background.Wait() })
-	background.Go(func() error { return r.run(t, r.chooseEvents, r.write, r.apply) })
+
+	// The runbook retries until etcd accepts the admission policy.
+	background.Go(func() error { return runbook.run(t, runbook.chooseEvents, runbook.write, runbook.apply) })
+
+	// Keep creating Events until the policy rejects them.
 	background.Go(func() error {
 		return stack.Await(t.Context(), 5*time.Minute, "the flood stops", func() error {
 			err := create["Event"]()
@@ -266,13 +270,13 @@ func TestAPIServerStopFloodNoSpace(t *testing.T) {
 	})
 
 	must(t, stack.Await(t.Context(), time.Minute, "etcd rejects the policy", func() error {
-		if !r.sawNoSpace.Load() {
-			return errors.New("kubectl has not failed")
+		if !runbook.sawNoSpace.Load() {
+			return errors.New("kubectl has not run into the NOSPACE alarm yet")
 		}
 		return nil
 	}))
 
-	i.remediate("EtcdAlarmNoSpace")
+	release.remediate("EtcdAlarmNoSpace")
 	must(t, background.Wait())
 	must(t, create["ConfigMap"]())
 }
