@@ -36,6 +36,7 @@ func (c *RunContext) NeedsRescue() bool {
 
 // RescueDirectory returns the directory for rescue snapshots. It prefers the policy's store and falls back to
 // c.DefaultRescueDirectory if there is no store or the store is not writable. The directory may not exist yet.
+// The result is empty if neither is configured.
 func (c *RunContext) RescueDirectory() string {
 	store := c.SnapshotStore()
 	if store == nil {
@@ -62,7 +63,7 @@ func ExistingAncestor(dir string) string {
 func noSnapshotSourceError(o *etcd.Observation) error {
 	for _, e := range o.Endpoints {
 		if etcd.IsLoginTimeout(e.StatusErr) {
-			return refusePlan("cannot log in at %s: %s", e.URL, LoginNeedsQuorum)
+			return refusePlan("cannot authenticate to %s: %s", e.URL, LoginNeedsQuorum)
 		}
 	}
 

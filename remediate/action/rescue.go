@@ -192,7 +192,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 
 	contents, err := download(ctx, c, s, m, partial, rescueStallTimeout)
 	if etcd.IsLoginTimeout(err) {
-		return fmt.Errorf("cannot log in at %s: %s", m.URL, remediate.LoginNeedsQuorum)
+		return fmt.Errorf("cannot authenticate to %s: %s", m.URL, remediate.LoginNeedsQuorum)
 	}
 	if err != nil {
 		return fmt.Errorf("take a snapshot of %s: %w", m.DisplayName(), err)

@@ -103,12 +103,12 @@ func votersWithoutDataDir(c *remediate.RunContext) string {
 func unknownDiskVerdict(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
-		return remediate.Refuse("the free disk space of %s is unknown; confirm the run at a terminal, %s",
+		return remediate.Refuse("the free disk space on %s is unknown; confirm the run at a terminal, %s",
 			members, UnknownDiskHint)
 	case !c.Policy.AcceptUnknownDisk:
-		return remediate.Refuse("the free disk space of %s is unknown; %s", members, UnknownDiskHint)
+		return remediate.Refuse("the free disk space on %s is unknown; %s", members, UnknownDiskHint)
 	case c.Run.Manual():
-		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs %g times the data in use",
+		return remediate.Warn("the free disk space on %s is unknown; defragmentation needs %g times the in-use database size",
 			members, copyFactor)
 	default:
 		return nil

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package guard implements the safety checks that decide whether a step may run. Each guard checks one
-// condition against the most recent observation, and none of them changes anything.
+// condition, and none of them changes the cluster.
 package guard
 
 import (
@@ -26,7 +26,7 @@ type Options struct {
 	// Leader returns the name of the replica that won a cluster's election and reports whether that replica is
 	// this process. The name is empty if no replica holds a lease. Leader is nil if the election is disabled.
 	Leader func(ctx context.Context, c *remediate.RunContext) (name string, isSelf bool, err error)
-	// Windows lists the times at which alerts may start a run. If the list is empty, any time is allowed.
+	// Windows lists the times at which alert-triggered maintenance is allowed. If it is empty, any time is allowed.
 	Windows []timeinterval.TimeInterval
 	// Query is nil if no Prometheus server is configured.
 	Query Query
@@ -134,7 +134,7 @@ func unreachableError(e etcd.EndpointState) error {
 			"(the tls section, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
 			e.URL, e.StatusErr)
 	case etcd.ReasonAuth:
-		return fmt.Errorf("cannot log in at %s: %w; check the username and password "+
+		return fmt.Errorf("cannot authenticate to %s: %w; check the username and password "+
 			"(the auth section, or --etcd.username and --etcd.password-file)",
 			e.URL, e.StatusErr)
 	default:

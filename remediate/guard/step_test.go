@@ -51,7 +51,7 @@ func TestStep(t *testing.T) {
 			guard:  "disk",
 			name:   "unknown",
 			change: func(f *fixture) { f.Policy.AcceptUnknownDisk = false },
-			want:   "free disk space of m1, m2 and m3 is unknown; set data_dirs",
+			want:   "free disk space on m1, m2 and m3 is unknown; set data_dirs",
 		},
 		{
 			guard: "disk",
@@ -190,14 +190,14 @@ func TestDiskQuery(t *testing.T) {
 			query:  "node_filesystem_files_free > 1000",
 			value:  4e9,
 			series: model.Metric{"instance": "m2"},
-			want:   "free disk space of m1, m2 and m3 is unknown",
+			want:   "free disk space on m1, m2 and m3 is unknown",
 		},
 		{
 			name:   "query is not about free space",
 			query:  `rate(node_disk_io_time_seconds_total{disk="free"}[5m]) < 0.9`,
 			value:  1,
 			series: model.Metric{"instance": "m2"},
-			want:   "free disk space of m1, m2 and m3 is unknown",
+			want:   "free disk space on m1, m2 and m3 is unknown",
 		},
 	} {
 		runGuardTests(t, []guardTest{{

@@ -287,7 +287,7 @@ func guardPermission(t *testing.T) {
 
 func guardDisk(t *testing.T) {
 	c := startFragmented(t, "accept_unknown_disk: true", "accept_unknown_disk: false")
-	c.expectRefusal("disk", "the free disk space of m0 is unknown", "defrag")
+	c.expectRefusal("disk", "the free disk space on m0 is unknown", "defrag")
 	c.expectSuccess("defrag", "--accept-unknown-disk")
 }
 

@@ -22,7 +22,7 @@ func TestLastingRefusals(t *testing.T) {
 		strict  = "accept_unknown_disk: false, compact: {keep: 1h}"
 		blocked = `blocked{cluster="lab",guard="version",policy="full"}`
 	)
-	refusals := []string{"issue 17780", "the free disk space of m0 is unknown"}
+	refusals := []string{"issue 17780", "the free disk space on m0 is unknown"}
 	c := start(t, lab.Options{Members: 1, TLS: lab.Plain, Version: "3.4.23", QuotaBytes: quota}, recoverPolicy)
 	edit(t, c.file, "accept_unknown_disk: true", strict)
 
