@@ -13,7 +13,8 @@ import (
 var alarmActive = gauge(
 	"alarm_active",
 	"Whether the alarm is active for the member. The alarm label is NOSPACE (etcd is rejecting writes) or "+
-		"CORRUPT (members have different data). Every member has a series for both.",
+		"CORRUPT (members have different data). Every member has a series for both, unless all endpoints are "+
+		"down.",
 	"member_id", "member", "alarm",
 )
 

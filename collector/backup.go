@@ -19,7 +19,8 @@ import (
 var (
 	BackupStoreUp = gauge(
 		"backup_store_up",
-		"Whether the last attempt to list the backup store succeeded.",
+		"Whether the last attempt to list the backup store succeeded. The value is also 0 if reading a snapshot "+
+			"has stalled.",
 		"store",
 	)
 	backupFiles = gauge(
@@ -62,13 +63,14 @@ var (
 	)
 	backupMatchesCluster = gauge(
 		"backup_matches_cluster",
-		"Whether the newest snapshot was taken from this cluster (check=\"identity\") and its data was less than "+
-			"one backup interval old when the file was written (check=\"age\"). Absent if the result is unknown.",
+		"Whether the newest snapshot passed the check. The check label is identity (it was taken from this "+
+			"cluster) or age (its data was less than one backup interval old when the file was written). Absent "+
+			"if the result is unknown.",
 		"store", "check",
 	)
 	backupVerifiedTimestamp = gauge(
 		"backup_verified_timestamp_seconds",
-		"Unix time when the newest snapshot was verified.",
+		"Unix time when the newest snapshot was checked, whether or not it passed verification.",
 		"store",
 	)
 	backupRevision = gauge(
@@ -100,8 +102,9 @@ var (
 	)
 	BackupValidTimestamp = gauge(
 		"backup_valid_timestamp_seconds",
-		"Unix time of the newest valid snapshot. If its data was already outdated when the file was written, "+
-			"this is the time when the exporter first saw newer data in the cluster.",
+		"Unix time of the newest valid snapshot. If the exporter saw newer data in the cluster more than a "+
+			"minute (or one backup interval, if shorter) before the file was written, that earlier time is "+
+			"reported instead.",
 		"store",
 	)
 	backupUnverifiedTimestamp = gauge(
@@ -118,7 +121,8 @@ var (
 	)
 	DrillSuccess = gauge(
 		"backup_restore_drill_success",
-		"Whether the last run of etcd_restore_drill restored a snapshot from the store and passed all checks.",
+		"Whether the last restore drill restored a snapshot from the store and passed all checks. A drill that "+
+			"was interrupted or could not run leaves the value unchanged.",
 		"store",
 	)
 	DrillTimestamp = gauge(
@@ -145,8 +149,8 @@ var (
 	)
 	drillFailures = gauge(
 		"backup_restore_drill_failures",
-		"Number of objects that kube-apiserver could not read in the last restore drill. See "+
-			"docs/restore-drill.md for the values of the reason label.",
+		"Number of objects that kube-apiserver did not return in the last restore drill, excluding those that "+
+			"need a conversion webhook. See docs/restore-drill.md for the values of the reason label.",
 		"store", "reason",
 	)
 )
@@ -334,7 +338,7 @@ func addUsage(out *Output, store string, status backup.StoreStatus, keyspaces []
 	}
 
 	for i, k := range keyspaces {
-		// If the keyspace collector has run, out.Keys has one entry per keyspace. Prefer that entry's
+		// If the keyspace collector has run, out.Keyspaces has one entry per keyspace. Prefer that entry's
 		// prefix, which differs from the configured prefix if the API server uses a root other than
 		// /registry/.
 		prefix := k.Prefix

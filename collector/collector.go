@@ -30,14 +30,14 @@ const Namespace = "etcdops"
 type Spec struct {
 	Name             string
 	Help             string // what the collector exports and which requests it sends
-	EnabledByDefault bool   // whether the collector is enabled by default
+	EnabledByDefault bool
 	Metrics          []*metric.Definition
 
 	// ObserveOptions lists the optional parts of an observation that the collector reads.
 	ObserveOptions etcd.ObserveOption
 
-	// Expensive collectors run on only one exporter per cluster; see ActiveExporter. Their New function must
-	// not start a job, because every exporter calls New, even if it does not run the collector.
+	// Expensive collectors run only on the ActiveExporter if every member has its own exporter. Their New
+	// function must not start a job, because every exporter calls New, even if it does not run the collector.
 	Expensive bool
 
 	// New prepares the collector for one cluster. It returns nil if there is nothing to collect, such as

@@ -10,7 +10,7 @@ import (
 var (
 	clusterRevision = gauge(
 		"cluster_revision",
-		"Highest keyspace revision reported by any endpoint.",
+		"Highest keyspace revision reported by any member of the cluster.",
 	)
 	clusterCompactRevision = gauge(
 		"cluster_compact_revision",

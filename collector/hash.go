@@ -21,11 +21,13 @@ var (
 	)
 	clusterHashRevision = gauge(
 		"cluster_hash_revision",
-		"Revision at which the voters' keyspace hashes were last compared.",
+		"Revision at which the voters' keyspace hashes were last compared. Absent if the last attempt was "+
+			"inconclusive.",
 	)
 	clusterHashTimestamp = gauge(
 		"cluster_hash_timestamp_seconds",
-		"Unix time when the voters' keyspace hashes were last compared.",
+		"Unix time when the voters' keyspace hashes were last compared. Absent if the last attempt was "+
+			"inconclusive.",
 	)
 )
 

@@ -56,7 +56,7 @@ func (j *Jobs) Stop() {
 	j.group.Wait()
 }
 
-// job repeats a task for as long as scrapes read its results.
+// job repeats a task in the background until it is canceled or its idle timeout expires.
 type job struct {
 	jobs *Jobs
 	log  *slog.Logger

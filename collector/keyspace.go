@@ -68,7 +68,7 @@ const (
 
 const (
 	// scanDelayFactor limits the load on etcd. The delay between scans is at least this many times the
-	// time spent in requests.
+	// request time of the faster of the last two scans.
 	scanDelayFactor = 100
 	// maxScanDelay caps the delay that results from scanDelayFactor.
 	maxScanDelay = 15 * time.Minute
@@ -132,7 +132,8 @@ func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// unmatchedKeys returns the number of keys in etcd if no key is under a configured prefix, and 0 otherwise.
+// unmatchedKeys returns the number of keys in etcd if no key is under a configured prefix, and 0 otherwise. It
+// also returns 0 if any prefix is under the API server's root, because that prefix is correct even without keys.
 func (s *keyspaceSet) unmatchedKeys() int64 {
 	for _, k := range s.keyspaces {
 		hasKeys := k.ownCount().Keys > 0
@@ -170,8 +171,8 @@ type Keyspace struct {
 
 	// lastRequestTime is how long the previous scan spent waiting for requests.
 	lastRequestTime time.Duration
-	// keysOutsidePrefix is the number of keys outside the prefix. It is updated only when the prefix has no
-	// keys.
+	// keysOutsidePrefix is the number of keys elsewhere in etcd, or 0 if the prefix is known to be correct or
+	// the keys were not counted. It is updated only when the prefix has no keys.
 	keysOutsidePrefix atomic.Int64
 
 	mu              sync.Mutex
@@ -204,7 +205,7 @@ func (c KeyCount) Hint() string {
 		humanize.Comma(c.UnmatchedKeys))
 }
 
-// Count returns the result of the latest scan.
+// Count returns the result of the last complete scan, along with any error from the latest attempt.
 func (k *Keyspace) Count() KeyCount {
 	c := k.ownCount()
 	isFirstPrefix := k.set != nil && k == k.set.keyspaces[0]

@@ -38,8 +38,9 @@ var (
 	)
 	memberHealthy = gauge(
 		"member_healthy",
-		"Whether the voter responds to a linearizable read. Absent if the exporter has no endpoint for the "+
-			"member, or cannot connect because of a TLS, authentication, or DNS error.",
+		"Whether the voter completed a linearizable read. The value is 0 if the voter has never started. "+
+			"Otherwise, the series is absent if the exporter has no endpoint for the voter or cannot connect "+
+			"because of a TLS, authentication, or DNS error.",
 		"member_id", "member",
 	)
 	clusterVotersHealthy = gauge(
@@ -63,8 +64,8 @@ var (
 	)
 	clusterHasLeader = gauge(
 		"cluster_has_leader",
-		"Whether at least one responding voter reports a leader. The value is 0 if no voter is responding. "+
-			"Absent if every endpoint fails with a TLS, authentication, or DNS error.",
+		"Whether at least one responding voter reports a leader. The value is 0 if no voter is responding, but "+
+			"the series is absent if every endpoint has the failure reason tls, auth, dns, or not_etcd.",
 	)
 	clusterViews = gauge(
 		"cluster_views",

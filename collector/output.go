@@ -21,7 +21,7 @@ type Results struct {
 	Disks           map[string][]Disk    // by endpoint
 	Certificates    []Certificate        // sorted by expiration date
 	SlowReads       map[string]SlowReads // by endpoint
-	Hash            *HashResult          // nil if the members' data has not been compared
+	Hash            *HashResult          // nil unless the last hash comparison was conclusive
 	ActiveExporter  *ActiveExporter      // nil unless every member has its own exporter
 	Keyspaces       []*Keyspace
 	Backups         []*backup.Store

@@ -25,9 +25,9 @@ import (
 var (
 	CollectorSuccess = gauge(
 		"exporter_collector_success",
-		"Whether the collector succeeded; an endpoint that is down does not count as a failure. A value of 0 "+
-			"for collector=\"etcd\" means that the cluster was not scraped because the exporter is overloaded or "+
-			"still connecting.",
+		"Whether the collector succeeded. An endpoint that is down is not itself a failure, but some collectors "+
+			"fail if all endpoints are down. A value of 0 for collector=\"etcd\" means that the cluster was not "+
+			"scraped because the exporter is overloaded or still connecting.",
 		"collector",
 	)
 	collectorDuration = gauge(
@@ -129,7 +129,7 @@ func (s *Scraper) Names() []string {
 	return names
 }
 
-// Last returns the results of the latest scrape that ran all collectors, or nil if there was none.
+// Last returns the results of the latest unfiltered scrape that observed the cluster, or nil if there was none.
 func (s *Scraper) Last() *Results { return s.last.Load() }
 
 // Start runs the first scrape, which opens the connections, starts counting keys, and populates the status

@@ -36,8 +36,8 @@ var (
 	)
 	endpointDBQuotaBytes = gauge(
 		"endpoint_db_quota_bytes",
-		"Database size in bytes at which etcd raises the NOSPACE alarm. Before etcd 3.6, this requires access "+
-			"to the member's /metrics.",
+		"Database size in bytes at which etcd raises the NOSPACE alarm. Absent if the quota is disabled. "+
+			"Before etcd 3.6, this requires access to the member's /metrics.",
 		"url",
 	)
 	endpointIsLeader = gauge(
@@ -78,8 +78,7 @@ var (
 	EndpointFailure = gauge(
 		"endpoint_failure",
 		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
-			"defragmenting, tls, auth, dns, not_etcd (the server is kine), or "+
-			"other.",
+			"defragmenting, tls, auth, dns, not_etcd (an etcd emulator such as kine), or other.",
 		"url", "reason",
 	)
 	endpointKnownIssue = gauge(

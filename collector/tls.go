@@ -35,8 +35,8 @@ var (
 func tlsCollector() Spec {
 	return Spec{
 		Name: "tls",
-		Help: "Certificate expiry. Each URL is checked with at most one TLS handshake every 10 minutes, and files " +
-			"are read on every scrape.",
+		Help: "Certificate expiry. Each URL is checked with a TLS handshake every 10 minutes (every minute after " +
+			"a failure), and files are read on every scrape.",
 		EnabledByDefault: true,
 		ObserveOptions:   etcd.WithCertificates,
 		Metrics:          []*metric.Definition{CertificateNotAfter, certificateNotBefore},

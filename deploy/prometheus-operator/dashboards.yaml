@@ -368,7 +368,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Size of the largest member database as a percentage of its quota.",
+          "description": "Database size as a percentage of the quota, for the member with the highest usage.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -451,7 +451,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Percentage of requests that failed in the last five minutes.",
+          "description": "Percentage of requests that failed with a server error in the last five minutes. Streams, administrative requests, and client errors are excluded.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -530,7 +530,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Age of the newest valid backup. With several backup stores, the one that is furthest behind is shown.",
+          "description": "Age of the newest backup that is valid or accepted without full verification. With several backup stores, the one that is furthest behind is shown.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1597,7 +1597,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of keys added since the lowest key count of the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
+          "description": "The eight resources whose key count has risen the most above its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1890,7 +1890,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Latency of the exporter's linearizable reads, of etcd's slowest method (requires --metrics=extensive), and of the API server's requests to etcd. Alert: EtcdRequestsSlow.",
+              "description": "Latency of the exporter's linearizable reads, of etcd's slowest method (requires --metrics=extensive), and of the API server's requests to etcd (excluding lists). Alert: EtcdRequestsSlow.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2822,7 +2822,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
+              "description": "Absolute difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3458,7 +3458,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The API server's size estimate for current objects. If that is unavailable, the sizes come from the newest backup and exclude later writes.",
+              "description": "The API server's size estimate for current objects. If that is unavailable, the sizes come from the newest valid backup and include all of its stored revisions, but no later writes.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4516,7 +4516,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "State of each backup store. The Age column shows the age of the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.",
+              "description": "State of each backup store. The Age column shows the age of the newest backup that is valid or accepted without full verification. Alerts: EtcdBackupStale, EtcdBackupInvalid.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -5208,7 +5208,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
+          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid or unverified backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
           "fieldConfig": {
             "defaults": {
               "color": {

@@ -35,13 +35,14 @@ type Cluster struct {
 	Endpoints []string `yaml:"endpoints" type:"list of URLs"`
 	// Whether to also connect to the client URLs in etcd's member list.
 	Discover bool `yaml:"discover"`
-	// Networks in which discovered client URLs are allowed. An empty list allows any network.
+	// Networks to which the client and peer URLs in etcd's member list must belong. URLs outside these networks are
+	// not contacted unless they are listed in `endpoints`. An empty list allows any network.
 	AllowCIDRs []netip.Prefix `yaml:"allow_cidrs"`
 	// Path to kubeadm's static pod manifest for etcd on this host. The manifest provides defaults for `endpoints`,
 	// `tls`, `data_dirs`, and `wal_dirs`. The exporter also monitors the certificates named in the manifest and the
 	// API server's client certificate, if those files exist.
 	KubeadmManifest string `yaml:"kubeadm_manifest" type:"file"`
-	// Whether an exporter runs next to every member, as in a DaemonSet. Every exporter checks all members, but only
+	// Whether an exporter runs next to every member, as in a DaemonSet. Every exporter checks all endpoints, but only
 	// one exporter runs the `keyspace`, `hash`, and `writers` collectors, and `/sd/native` lists only the local
 	// member. The local member is taken from `kubeadm_manifest` if that is set, and is otherwise the first entry in
 	// `endpoints`. The remediator ignores this field.
@@ -52,8 +53,8 @@ type Cluster struct {
 	Auth Auth `yaml:"auth"`
 	// Key that the health checks read. It does not need to exist, and its value is not transferred.
 	ProbeKey string `yaml:"probe_key" default:"health"`
-	// URL at which each member serves `/metrics`, keyed by client URL. Set this for members that use
-	// `--listen-metrics-urls`.
+	// URL at which each member serves `/metrics`, keyed by client URL. Defaults to the client URL. Set this if a
+	// member does not serve `/metrics` there, for example because it uses `--listen-client-http-urls`.
 	MetricsURLs map[string]string `yaml:"metrics_urls" type:"mapping of client URLs to URLs"`
 	// Data directories of the members on this host, keyed by client URL. Set this to measure free disk space.
 	DataDirs map[string]string `yaml:"data_dirs" type:"mapping of client URLs to directories"`
@@ -64,8 +65,9 @@ type Cluster struct {
 	// files are read on every scrape. If a file is missing or invalid, the `tls` collector reports a failure but still
 	// exports metrics for the other certificates.
 	CertificateFiles []string `yaml:"certificate_files" type:"list of files"`
-	// Prefixes under which keys are counted. If there are no keys under any of the prefixes, only the total number of
-	// keys is exported. Set this to `[]` to disable key counts.
+	// Prefixes under which keys are counted. If the API server uses a prefix other than `/registry/`, the prefixes
+	// under `/registry/` are adjusted automatically. If there are no keys under any of the prefixes, only the total
+	// number of keys is exported. Set this to `[]` to disable key counts.
 	Keyspaces []Keyspace `yaml:"keyspaces" default:"[{prefix: /registry/}, {prefix: /registry/events/, interval: 30s, max_groups: 500}]"`
 	// Stores that hold the cluster's snapshots.
 	Backups []Backup `yaml:"backups"`
@@ -77,6 +79,7 @@ type Cluster struct {
 }
 
 // LocalEndpoint returns the endpoint of the member that runs next to this process, or "" if it is unknown.
+// If there is only one endpoint, it is assumed to be local.
 func (c Cluster) LocalEndpoint() string {
 	switch {
 	case c.KubeadmEndpoint != "":
@@ -318,7 +321,7 @@ func (l location) warnIfWorldReadable(file string) {
 type Keyspace struct {
 	// Key prefix to count, such as `/registry/`.
 	Prefix string `yaml:"prefix"`
-	// Interval between scans of the prefix.
+	// Minimum interval between scans of the prefix. If scans are slow, they run less often to limit the load on etcd.
 	Interval time.Duration `yaml:"interval" default:"1m"`
 	// Maximum number of groups to export as separate series. The largest groups are kept, and the rest
 	// are combined into `__other__`. A group is the path segment after the prefix, such as a resource
@@ -335,13 +338,16 @@ type Backup struct {
 	// Object store to use instead of `path`.
 	ObjStore *ObjStore `yaml:"objstore"`
 	// Glob pattern that selects snapshots by file name, including in subdirectories. A pattern that contains a slash,
-	// such as `*/etcd.backup.gz` or `./*.db`, is matched against the whole path within the store.
+	// such as `*/etcd.backup.gz` or `./*.db`, is matched against the whole path within the store. With the default
+	// pattern, files with other names are also selected if they begin with a snapshot header. The pattern is ignored
+	// if `path` is a single file or a glob pattern.
 	Pattern string `yaml:"pattern" default:"\"*.db\""`
 	// Expected interval between snapshots.
 	Interval time.Duration `yaml:"interval" default:"24h"`
-	// How often to list the files in the store. Defaults to 30s for `path` and 5m for `objstore`.
+	// How often the exporter lists the files in the store. Defaults to 30s for `path` and 5m for `objstore`.
 	CheckInterval time.Duration `yaml:"check_interval"`
-	// Whether to verify the newest snapshot.
+	// Whether the exporter verifies the newest snapshot. The remediator and the restore drill always verify the
+	// snapshots that they use.
 	Verify bool `yaml:"verify" default:"true"`
 	// Layout of the timestamp in file or directory names. Use a Go time layout such as `20060102-150405`, or `unix`
 	// for Unix time in seconds. By default, the file's modification time is used.
@@ -351,8 +357,8 @@ type Backup struct {
 	TimeZone string `yaml:"time_zone" default:"UTC"`
 	// Maximum rate at which snapshots are read. 0 means no limit.
 	MaxBytesPerSecond units.Base2Bytes `yaml:"max_bytes_per_second"`
-	// Directory in which compressed and remote snapshots are unpacked. Defaults to `$TMPDIR`, or to `/var/tmp` if
-	// the variable is not set.
+	// Directory in which compressed and remote snapshots are unpacked. Defaults to `$TMPDIR`, or to `/var/tmp` if the
+	// variable is not set. The restore drill uses its `--directory` flag instead.
 	ScratchDirectory string `yaml:"scratch_directory" type:"directory"`
 	// File to which `etcd_restore_drill` writes its result.
 	DrillResultFile string `yaml:"drill_result_file" type:"file"`
@@ -366,8 +372,8 @@ type Backup struct {
 // UnixTime is the value of time_from_name for Unix time in seconds.
 const UnixTime = "unix"
 
-// Directory returns the path to which new snapshots can be written. It returns "" for a glob pattern or an object
-// store.
+// Directory returns the path to which new snapshots can be written, or "" for a glob pattern or an object store.
+// It does not check that the path is a directory.
 func (b *Backup) Directory() string {
 	if b.Glob {
 		return ""

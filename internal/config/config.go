@@ -10,7 +10,7 @@
 //   - type is the type to show in the documentation. If the tag mentions a file or a directory, relative
 //     paths are resolved against the configuration file's directory.
 //
-// Each type validates its fields in a method named check.
+// After decoding, the settings are validated by the methods whose names begin with check.
 package config
 
 import (

@@ -208,8 +208,8 @@ func (l location) recordFieldLines(mapping *yaml.Node, values map[string]yaml.No
 	}
 }
 
-// checkValue applies the rules that hold for all fields. Numbers must not be negative, and a field with a
-// default must not be zero or empty unless it has a zero tag.
+// checkValue applies the rules that hold for all fields. Numbers must not be negative, and a number or
+// string with a default must not be zero or empty unless the field has a zero tag.
 func (l location) checkValue(field reflect.StructField, v reflect.Value) {
 	defaultValue, hasDefault := field.Tag.Lookup("default")
 	allowsZero := !hasDefault || v.Kind() == reflect.Bool || field.Tag.Get("zero") != ""

@@ -62,7 +62,8 @@ type Loader struct {
 func NewLoader(file string) *Loader { return &Loader{file: file} }
 
 // Load reads all files. If the main configuration file is invalid, Load returns an error and leaves the Loader
-// unchanged. Errors in individual clusters are returned in Config.FailedClusters.
+// unchanged. Errors in cluster files are returned in Config.FailedClusters. So are errors in the files that a cluster
+// refers to, such as certificates, unless there is only one cluster and cluster_files is not set.
 func (l *Loader) Load() (*Config, error) {
 	data, err := readFile(l.file)
 	if err != nil {

@@ -126,7 +126,7 @@ func (f *finder) readTLS() error {
 	}
 
 	// Errors suggest a variable to users of variables, and a flag to users of flags.
-	f.settingNameByPath[clusterFieldPrefix+"tls.ca_file"] = "ETCDCTL_CACERT" // replaces ETCDCTL_INSECURE_SKIP_TLS_VERIFY
+	f.settingNameByPath[clusterFieldPrefix+"tls.ca_file"] = "ETCDCTL_CACERT" // the alternative to skipping verification
 	hasKeyPairFlag := f.cluster.TLS.CertFile != "" || f.cluster.TLS.KeyFile != ""
 	if !hasKeyPairFlag {
 		f.settingNameByPath[clusterFieldPrefix+"tls.cert_file"] = "ETCDCTL_CERT"

@@ -17,7 +17,7 @@ const usedLabels = `cluster instance job via
 	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
 	action alertname etcd_job guard host peer policy source`
 
-// validLabel matches Prometheus label names that do not begin with an underscore, as internal labels do.
+// validLabel matches Prometheus label names. It rejects a leading underscore to exclude internal labels.
 var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
 
 // checkLabels reports an error for each invalid target label and returns the valid labels.

@@ -37,17 +37,21 @@ type Remediation struct {
 	// File that contains the bearer token that Alertmanager sends. The token must be at least 16 bytes long. The file
 	// is reloaded when it changes.
 	BearerTokenFile string `yaml:"bearer_token_file" type:"file"`
-	// File that contains the bearer token for administrators. Unlike Alertmanager's token, this token can start runs,
-	// approve runs, and pause or resume remediation.
+	// File that contains the bearer token for administrators, which is required to start runs over the network. If
+	// this is set, the token is also required to approve or stop runs, pause or resume remediation, and reload the
+	// configuration. Otherwise, any client that may send alerts can perform these operations.
 	AdminTokenFile string `yaml:"admin_token_file" type:"file"`
-	// Leader election settings. If several remediators manage the same cluster, only the elected remediator acts.
+	// Leader election settings. If several remediators manage the same cluster, only the elected remediator starts
+	// maintenance in response to alerts. Snapshots and manual runs do not require an election, and another remediator
+	// can take over a NOSPACE recovery.
 	Election Election `yaml:"election"`
-	// Maximum number of clusters that can be under maintenance at the same time. NOSPACE recoveries and rescue
-	// snapshots do not count toward this limit.
+	// Maximum number of clusters on which one remediator performs maintenance at the same time. NOSPACE recoveries and
+	// rescue snapshots do not count toward this limit.
 	MaxConcurrentClusters int `yaml:"max_concurrent_clusters" default:"1"`
-	// Maintenance windows in which alerts can start a run, as Alertmanager [time
-	// intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0). If the list is empty,
-	// runs can start at any time. Windows do not apply to NOSPACE recoveries or rescue snapshots.
+	// Maintenance windows for runs triggered by alerts, as Alertmanager [time
+	// intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0). If a window closes during
+	// a run, the run takes no further steps. An empty list allows runs at any time. Windows do not apply to manual
+	// runs, NOSPACE recoveries, or rescue snapshots.
 	Windows []timeinterval.TimeInterval `yaml:"windows"`
 	// Prometheus server that evaluates `require_queries`.
 	Prometheus Prometheus `yaml:"prometheus"`
@@ -139,8 +143,9 @@ var Modes = []string{ModePlan, ModeApprove, ModeEnforce}
 type Policy struct {
 	// Unique name of the policy.
 	Name string `yaml:"name"`
-	// One of `plan` (perform a dry run), `approve` (wait for approval), or `enforce` (run the action). The `--mode`
-	// flag sets both the default and the most permissive mode that a policy can use.
+	// What to do when an alert triggers the policy: `plan` (perform a dry run), `approve` (wait for approval), or
+	// `enforce` (run the action). The `--mode` flag sets both the default and the most permissive mode that a policy
+	// can use. Manual runs ignore this field.
 	Mode string `yaml:"mode"`
 	// Alertmanager matchers, all of which an alert must match to trigger the policy. Set this to `[]` for a policy
 	// that you only run manually.
@@ -150,24 +155,28 @@ type Policy struct {
 	Clusters []string `yaml:"clusters"`
 	// Action to run: `defrag`, `compact`, `prune_events`, `disarm`, `snapshot`, or `recover_space`.
 	Action string `yaml:"action"`
-	// Minimum time between two runs on the same cluster. 0 disables the cooldown. NOSPACE recoveries and rescue
-	// snapshots are exempt.
+	// Minimum time between the end of one run of this policy and the start of the next on the same cluster. Dry runs
+	// and runs that did nothing do not count. 0 disables the cooldown. NOSPACE recoveries and rescue snapshots are
+	// exempt.
 	Cooldown time.Duration `yaml:"cooldown" default:"6h" zero:"no cooldown"`
-	// Maximum number of runs per cluster within 24 hours. NOSPACE recoveries and rescue snapshots are exempt.
+	// Maximum number of runs of this policy per cluster within any 24 hours. Dry runs and runs that did nothing do not
+	// count. NOSPACE recoveries and rescue snapshots are exempt.
 	MaxRunsPerDay int `yaml:"max_runs_per_day" default:"4"`
-	// Maximum duration of a run, excluding time spent waiting. A run that exceeds this duration stops after the
-	// current step.
+	// Maximum duration of a run, excluding time spent waiting. A run that exceeds this duration is stopped, but a
+	// defragmentation in progress is allowed to finish.
 	MaxDuration time.Duration `yaml:"max_duration" default:"1h"`
-	// How long the leader, term, membership, and versions must remain unchanged before a run can start. If this is
-	// not set, manual runs use 10s and NOSPACE recoveries do not wait.
+	// How long the leader, term, membership, and versions must have been unchanged, and every member must have been
+	// running. This is checked before each step, except for snapshots. If this is not set, manual runs use 10s and
+	// NOSPACE recoveries do not wait. If it is set, a recovery waits only for a stable leader, and only before its
+	// first step.
 	StableFor time.Duration `yaml:"stable_for" default:"10m"`
-	// Whether to allow maintenance on clusters with fewer than three voters. NOSPACE recoveries are allowed on such
-	// clusters regardless of this setting.
+	// Whether to allow defragmentation and leadership transfers on clusters with fewer than three voters. NOSPACE
+	// recoveries are allowed on such clusters regardless of this setting.
 	AllowSmallCluster bool `yaml:"allow_small_cluster"`
 	// Known etcd issues that should not block a run, given by issue number, such as 14685.
 	AcceptKnownIssues []string `yaml:"accept_known_issues"`
-	// Whether to defragment even if the free disk space is unknown. To have the free space checked instead, set
-	// `data_dirs` or `require_queries`.
+	// Whether to defragment even if the free disk space is unknown. To have the free space checked instead, leave this
+	// disabled and either set `data_dirs` or add a disk space query to `require_queries`.
 	AcceptUnknownDisk bool `yaml:"accept_unknown_disk"`
 	// PromQL expressions to evaluate before a run and again before each step. The run is refused or
 	// stopped unless every expression returns at least one series.
@@ -192,8 +201,9 @@ type Policy struct {
 	Explicit Explicit `yaml:"-"`
 }
 
-// Explicit records which policy fields the user has set, in the file or with a flag. Manual runs and NOSPACE
-// recoveries have their own defaults for these fields, but always honor an explicit value.
+// Explicit records which policy fields the user has set, for the fields where an explicit value is treated
+// differently from the default. For example, manual runs and NOSPACE recoveries have their own defaults. Flags count
+// as setting a field, except for Settle and MinQuotaUsed.
 type Explicit struct {
 	StableFor     bool
 	Settle        bool
@@ -206,9 +216,11 @@ type Explicit struct {
 
 // Defrag configures when and how members are defragmented.
 type Defrag struct {
-	// Minimum amount of reclaimable space that a member must have to be defragmented.
+	// Minimum amount of reclaimable space that a member must have to be defragmented. Applies only to the `defrag`
+	// action.
 	MinReclaimable units.Base2Bytes `yaml:"min_reclaimable" default:"100MiB" zero:"any"`
-	// Minimum fraction of a member's database file that must be unused for the member to be defragmented.
+	// Minimum fraction of a member's database file that must be unused for the member to be defragmented. Applies only
+	// to the `defrag` action.
 	MinFragmentation float64 `yaml:"min_fragmentation" default:"0.45" zero:"any"`
 	// Time to wait after defragmenting one member before moving on to the next. If this is not set, manual runs use
 	// 5s. NOSPACE recoveries do not wait.
@@ -230,24 +242,26 @@ type Compact struct {
 
 // PruneEvents selects the Kubernetes events to delete.
 type PruneEvents struct {
-	// Key prefix of the events. Must end with `/events/` or `/events/NAMESPACE/`. If the API server stores its keys
-	// under a prefix other than `/registry/`, that prefix is detected automatically.
+	// Key prefix of the events. Must end with `/events/` or `/events/NAMESPACE/`. If the prefix begins with
+	// `/registry/` but etcd has no keys there, `/registry/` is replaced with the prefix that the API server uses.
 	Prefix string `yaml:"prefix" default:"/registry/events/"`
 	// Minimum time since an event was last modified before it can be deleted. If this is not set, a NOSPACE recovery
 	// deletes events of any age, oldest first.
 	OlderThan time.Duration `yaml:"older_than" default:"30m"`
 	// Maximum number of events to delete per run, or per NOSPACE alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
-	// Minimum number of events required for an alert to trigger deletion. Reaching either this threshold or
-	// `min_quota_share` is enough. Neither threshold applies to a NOSPACE recovery.
+	// Minimum number of events required before any are deleted. Reaching either this threshold or `min_quota_share` is
+	// enough. Neither threshold applies to a NOSPACE recovery or a manual `prune_events` run.
 	MinKeys int `yaml:"min_keys" default:"10000" zero:"any"`
-	// Minimum fraction of the quota that events must be estimated to use for an alert to trigger deletion. Reaching
-	// either this threshold or `min_keys` is enough. Neither threshold applies to a NOSPACE recovery.
+	// Minimum fraction of the quota that events must be estimated to use before any are deleted. Reaching either this
+	// threshold or `min_keys` is enough. Neither threshold applies to a NOSPACE recovery or a manual `prune_events`
+	// run.
 	MinQuotaShare float64 `yaml:"min_quota_share" default:"0.1" zero:"any"`
 	// Maximum number of events to delete per second. The rate is reduced while etcd is slow. If this is not set,
 	// NOSPACE recoveries are not rate-limited.
 	KeysPerSecond int `yaml:"keys_per_second" default:"4000"`
-	// Whether to also delete values that cannot be decoded because they are encrypted at rest.
+	// Whether to also delete values that cannot be decoded because they are encrypted at rest. Applies only to keys
+	// under `/registry/events/` or `/kubernetes.io/events/`.
 	AcceptOpaqueValues bool `yaml:"accept_opaque_values"`
 }
 
@@ -468,7 +482,7 @@ func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 	return &resolved
 }
 
-// addFailure adds a cluster to c.Failed. If the cluster is already listed, err is joined to the existing error.
+// addFailure adds a cluster to c.FailedClusters. If it is already listed, err is joined to the existing error.
 func (c *Config) addFailure(cluster Cluster, err error) {
 	i := slices.IndexFunc(c.FailedClusters, func(f Failure) bool { return f.Name == cluster.Name })
 	if i >= 0 {

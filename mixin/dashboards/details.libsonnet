@@ -71,14 +71,14 @@ function(config, d)
     ),
     d.stat(
       title='Quota used',
-      description='Size of the largest member database as a percentage of its quota.',
+      description='Database size as a percentage of the quota, for the member with the highest usage.',
       expr='max(cluster_member:etcdops_quota:used{%(chosen)s})' % q,
       unit='percentunit',
       thresholds=d.above(config.quotaWarningUsed, config.quotaCriticalUsed, base='text'),
     ),
     d.stat(
       title='Failed requests',
-      description='Percentage of requests that failed in the last five minutes.',
+      description='Percentage of requests that failed with a server error in the last five minutes. Streams, administrative requests, and client errors are excluded.',
       expr='cluster:etcd_errors:ratio_5m{%(chosen)s}' % q,
       unit='percentunit',
       decimals=1,
@@ -86,7 +86,7 @@ function(config, d)
     ),
     d.stat(
       title='Backup age',
-      description='Age of the newest valid backup. With several backup stores, the one that is furthest behind is shown.',
+      description='Age of the newest backup that is valid or accepted without full verification. With several backup stores, the one that is furthest behind is shown.',
       expr='max(%(backupAge)s)' % q,
       unit='s',
       mappings=q.neverWords,
@@ -194,7 +194,7 @@ function(config, d)
     ),
     d.graph(
       title='New keys by resource',
-      description='Number of keys added since the lowest key count of the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.',
+      description='The eight resources whose key count has risen the most above its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.',
       queries=[{ legend: '{{group}}', expr: q.top('(%s) - (%s)' % [keys, fewestKeys]) }],
       softMax=10,
       empty='needs the exporter or the API server',
@@ -235,7 +235,7 @@ function(config, d)
     ),
     d.graph(
       title='Request duration',
-      description="Latency of the exporter's linearizable reads, of etcd's slowest method (requires --metrics=extensive), and of the API server's requests to etcd. Alert: EtcdRequestsSlow.",
+      description="Latency of the exporter's linearizable reads, of etcd's slowest method (requires --metrics=extensive), and of the API server's requests to etcd (excluding lists). Alert: EtcdRequestsSlow.",
       queries=[
         { legend: '{{member}} read, median', expr: 'cluster_member:etcdops_read_seconds:median{%(chosen)s}' % q },
         { legend: '{{member}} p99', expr: 'cluster_member:etcd_request_seconds:p99{%(chosen)s}' % q },
@@ -362,7 +362,7 @@ function(config, d)
     ),
     d.graph(
       title='Clock skew',
-      description="Difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
+      description="Absolute difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
       queries=[{ legend: '{{member}}', expr: 'cluster_member:etcdops_clock_difference:seconds{%(chosen)s}' % q }],
       unit='s',
       thresholds=d.above(config.clockSkew),
@@ -438,7 +438,7 @@ function(config, d)
     ),
     d.graph(
       title='Bytes by resource',
-      description="The API server's size estimate for current objects. If that is unavailable, the sizes come from the newest backup and exclude later writes.",
+      description="The API server's size estimate for current objects. If that is unavailable, the sizes come from the newest valid backup and include all of its stored revisions, but no later writes.",
       queries=[{
         legend: '{{group}}',
         expr: q.top(|||
@@ -582,7 +582,7 @@ function(config, d)
   local backups = [
     d.table(
       title='Backups',
-      description='State of each backup store. The Age column shows the age of the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.',
+      description='State of each backup store. The Age column shows the age of the newest backup that is valid or accepted without full verification. Alerts: EtcdBackupStale, EtcdBackupInvalid.',
       columns=[
         { title: 'Store', label: 'store' },
         { title: 'Age', expr: 'max by (store) (%(backupAge)s)' % q, unit: 's', decimals: 0, mappings: q.neverWords },

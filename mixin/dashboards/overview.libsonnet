@@ -5,7 +5,7 @@ function(config, d)
   local panels = [
     d.table(
       title='Clusters',
-      description='All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup in the store that is furthest behind, '
+      description='All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid or unverified backup in the store that is furthest behind, '
                   + 'and TLS is the time until the first certificate expires. '
                   + q.statusHelp,
       columns=[

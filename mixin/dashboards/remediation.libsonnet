@@ -134,7 +134,7 @@ function(config, d)
     }),
     d.graph(
       title='Refusals by guard',
-      description='Number of refused runs by guard. The election guard is excluded, because it always refuses runs on standby replicas. EtcdRemediationBlocked fires if a refusal persists.',
+      description='Number of refused runs by guard. The election guard is excluded because standby replicas count a refusal whenever they leave an alert to the leader. EtcdRemediationBlocked fires if a refusal persists.',
       queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted(refusals, 'guard') }],
       empty='no refusals',
     ) + d.bars(),

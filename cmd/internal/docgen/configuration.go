@@ -79,7 +79,7 @@ func readConfiguration(dir string) (*configuration, error) {
 
 	c := &configuration{Example: string(example), structs: structs, examples: map[string]string{}}
 	c.collectExamples(document.Content[0], "")
-	c.Sections = c.describe("Config", "")[1:] // the top-level mapping has no section of its own
+	c.Sections = c.describe("Config", "")
 	return c, nil
 }
 

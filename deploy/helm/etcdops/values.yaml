@@ -21,9 +21,9 @@ kubeadm:
   dataDir: /var/lib/etcd
 
 # Settings for the `local` backup store. Accepts the fields of `clusters[].backups[]` in
-# docs/configuration.md, such as `time_from_name`.
+# docs/configuration.md, except for `name`, `path`, `objstore`, and `drill_result_file`.
 backups:
-  # Directory that contains snapshots on one or more of the nodes. It can be restricted to root. If
+  # Directory that contains snapshots on one or more of the nodes. Only root needs access to it. If
   # empty, no directory is monitored.
   directory: ""
   # Glob pattern that matches the snapshot file names.
@@ -31,26 +31,27 @@ backups:
   # Expected interval between snapshots.
   interval: 24h
 
-# Node selector for the exporter, the remediator and the drill. Defaults to the control plane nodes.
+# Node selector for the exporter, the remediator, and the drill. Defaults to the control plane nodes.
 nodeSelector:
   kubernetes.io/os: linux
   node-role.kubernetes.io/control-plane: ""
-# Tolerations for the exporter, the remediator and the drill.
+# Tolerations for the exporter, the remediator, and the drill.
 tolerations:
   - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
 # InternalIP of each selected node. Alertmanager sends alerts to the remediators at these addresses.
-# If empty, Helm looks them up in the cluster, which does not work with `helm template` or Argo CD.
+# Without prometheus-operator, Prometheus also uses them as scrape targets. If empty, Helm looks them
+# up in the cluster, which does not work with `helm template` or Argo CD.
 nodeAddresses: []
 # PriorityClass that protects the exporter and the remediator from node-pressure eviction.
 priorityClassName: system-cluster-critical
 # Image pull secrets, such as `{name: registry}`.
 imagePullSecrets: []
-# Annotations to add to the DaemonSets, the Deployments and their pods, and to the drill pods.
+# Annotations to add to the DaemonSets, the Deployments, their pods, and the drill pods.
 annotations: {}
 # Names of existing Secrets that the configuration refers to, such as object store settings. Each
 # Secret is mounted at `/etc/etcdops/secrets/NAME`.
 secrets: []
-# Additional volumes for the exporter, remediator, drill and fleet pods.
+# Additional volumes for the exporter, remediator, drill, and fleet pods.
 volumes: []
 # Additional volume mounts for the same pods.
 volumeMounts: []
@@ -64,7 +65,7 @@ exporter:
   # Container image. `tag` defaults to the chart's appVersion. A `digest`, such as `sha256:...`,
   # takes precedence over the tag.
   image: {registry: ghcr.io, repository: etcdops/etcd_exporter, tag: "", digest: "", pullPolicy: IfNotPresent}
-  # Port to listen on, in the host network.
+  # Port to listen on, in the host network. The fleet exporters use the same port in the pod network.
   port: 10379
   # Existing Secret for TLS and basic authentication, with the keys web.yml, tls.crt, tls.key,
   # ca.crt, username, and password. If empty, the chart creates a Secret and keeps it across upgrades.
@@ -83,13 +84,14 @@ exporter:
 remediator:
   # Install the remediator.
   enabled: false
-  # Highest mode in which any policy can run: `plan` (dry run), `approve` or `enforce`.
+  # Default and most permissive mode for runs triggered by alerts: `plan` (dry run), `approve`, or
+  # `enforce`.
   mode: plan
   # Container image. See `exporter.image`.
   image: {registry: ghcr.io, repository: etcdops/etcd_remediator, tag: "", digest: "", pullPolicy: IfNotPresent}
   # Port to listen on, in the host network.
   port: 10380
-  # Existing Secret for TLS and the API tokens, with the keys tls.crt, tls.key, ca.crt, bearer and
+  # Existing Secret for TLS and the API tokens, with the keys tls.crt, tls.key, ca.crt, bearer, and
   # admin. If empty, the chart creates a Secret and keeps it across upgrades.
   existingSecret: ""
   # Existing Secret with a dedicated etcd client certificate. See `exporter.certificateSecret`.
@@ -132,7 +134,8 @@ remediator:
       action: snapshot
   # Additional `remediation` fields, such as `windows`, `prometheus`, and `election`.
   extra: {}
-  # Resource requests and limits. The remediator uses up to about 90 MB.
+  # Resource requests and limits. The remediator uses up to about 90 MB of memory for one cluster
+  # and about 140 MB for 100 clusters.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
@@ -152,6 +155,7 @@ drill:
   # Container image. See `exporter.image`.
   image: {registry: ghcr.io, repository: etcdops/etcd_restore_drill, tag: "", digest: "", pullPolicy: IfNotPresent}
   # kube-apiserver image. Defaults to the image that the cluster is running when Helm renders the chart.
+  # If Helm cannot look it up, the chart uses the registry.k8s.io image for the Kubernetes version.
   apiServerImage: ""
   # Additional command-line flags.
   args: []
@@ -210,7 +214,7 @@ dashboards:
 
 # Settings for your Prometheus server.
 prometheus:
-  # Scrape interval.
+  # Scrape interval for the chart's scrape jobs.
   scrapeInterval: 30s
   # In-cluster URL of Prometheus. If set, `helm test` also checks that the rules are loaded.
   url: ""
@@ -220,6 +224,6 @@ operator:
   # `true`, `false`, or `auto` to create the resources if the operator's CRDs are installed.
   enabled: auto
   # Labels that your Prometheus and Alertmanager use to select the chart's resources. If empty, the
-  # chart uses `release: kube-prometheus-stack`. If Helm finds exactly one Prometheus or
-  # Alertmanager, the labels in its selectors are added and take precedence.
+  # chart uses `release: kube-prometheus-stack` and, if Helm finds exactly one Prometheus or
+  # Alertmanager, the labels in its selectors, which take precedence.
   labels: {}

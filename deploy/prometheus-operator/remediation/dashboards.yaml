@@ -933,7 +933,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of refused runs by guard. The election guard is excluded, because it always refuses runs on standby replicas. EtcdRemediationBlocked fires if a refusal persists.",
+          "description": "Number of refused runs by guard. The election guard is excluded because standby replicas count a refusal whenever they leave an alert to the leader. EtcdRemediationBlocked fires if a refusal persists.",
           "fieldConfig": {
             "defaults": {
               "color": {

@@ -13,10 +13,10 @@ const prefix = "etcdops_remediation_"
 var (
 	Runs = counter(
 		"runs_total",
-		"Total number of finished runs. The outcome label is succeeded, failed, refused (by a guard), planned "+
-			"(a dry run), nothing_to_do, interrupted (stopped early), awaiting_approval, or expired (can no longer "+
-			"be approved). A run that needs approval is counted again with its final outcome. The policy label is "+
-			"empty for manual runs without a policy.",
+		"Total number of finished runs, excluding manual dry runs. The outcome label is succeeded, failed, "+
+			"refused (by a guard), planned (a dry run), nothing_to_do, interrupted (stopped early), "+
+			"awaiting_approval, or expired (can no longer be approved). A run that needs approval is counted "+
+			"again with its final outcome. The policy label is empty for manual runs without a policy.",
 		"cluster", "policy", "action", "outcome",
 	)
 	Refused = counter(
@@ -27,14 +27,15 @@ var (
 	)
 	Blocked = gauge(
 		"blocked",
-		"Whether the guard refused the last run for an alert that is still firing. Standby replicas do not "+
-			"count as blocked.",
+		"Whether the guard refused the last run for an alert that is still firing. Leaving an alert to the "+
+			"leader does not count as being blocked.",
 		"cluster", "policy", "guard",
 	)
 	LastingRefusals = gauge(
 		"lasting_refusals",
-		"Number of persistent problems that would block the policy if its alert fired. Updated about once a "+
-			"minute, and 0 until the first check.",
+		"Number of persistent problems that would block the policy if its alert fired, not counting a pause, an "+
+			"open circuit breaker, or an unwritable state file. Updated about once a minute, and 0 until the "+
+			"first check.",
 		"cluster", "policy",
 	)
 	RecentRecoveries = gauge(
@@ -44,18 +45,19 @@ var (
 	)
 	InProgress = gauge(
 		"in_progress",
-		"Number of runs in progress.",
+		"Number of runs in progress, excluding those that are waiting to start their first step.",
 		"cluster", "action",
 	)
 	LastRunTimestamp = gauge(
 		"last_run_timestamp_seconds",
-		"Unix time of the last run with this outcome, or 0 if there has been none. The value persists across "+
-			"restarts.",
+		"Unix time when the last run with this outcome finished, or 0 if the run history has no such run. The "+
+			"history is limited in size and persists across restarts.",
 		"cluster", "policy", "outcome",
 	)
 	Duration = histogram(
 		"duration_seconds",
-		"Duration of runs in seconds. Includes waits between steps, but not the wait before the first step.",
+		"Duration of runs in seconds, measured from the start of the first step and including waits between "+
+			"steps. Runs that take no step, such as dry runs, are measured from the start of planning.",
 		"action",
 	)
 	ReclaimedBytes = counter(
@@ -70,8 +72,9 @@ var (
 	)
 	BudgetRemaining = gauge(
 		"budget_remaining",
-		"Number of runs left in the policy's daily budget: max_runs_per_day minus the runs that changed the "+
-			"cluster in the last 24 hours. Recoveries from NOSPACE do not count.",
+		"Number of runs left in the policy's daily budget: max_runs_per_day minus this replica's runs that "+
+			"changed the cluster in the last 24 hours. Recoveries from NOSPACE and rescue snapshots do not "+
+			"count.",
 		"cluster", "policy",
 	)
 	BreakerOpen = gauge(
@@ -101,8 +104,8 @@ var (
 	)
 	Leader = gauge(
 		"leader",
-		"Whether this replica is the elected leader for at least one cluster. The value is always 1 if leader "+
-			"election is disabled.",
+		"Whether this replica is the elected leader for at least one cluster. If leader election is disabled, "+
+			"the replica counts as the leader for every cluster that it watches.",
 	)
 	Mode = gauge(
 		"mode",
@@ -128,8 +131,8 @@ var (
 	WebhookAlerts = counter(
 		"webhook_alerts_total",
 		"Total number of alerts received, by status (firing or resolved). The matched label is true if a policy "+
-			"matches the alert, false if none does, or unknown_cluster if a policy matches but the cluster is "+
-			"unknown or has no valid configuration.",
+			"matches the alert and applies to its cluster, unknown_cluster if a policy matches but the cluster "+
+			"is unknown or has no valid configuration, and false otherwise.",
 		"status", "matched",
 	)
 	WebhookTruncatedAlerts = counter(
