@@ -91,8 +91,8 @@ func isPersistentError(err error) bool {
 	return err != nil
 }
 
-// Preflight evaluates the guards for every kind of step that c.Policy can take, whether or not the cluster
-// needs that step now. Its purpose is to reveal configuration problems before an outage.
+// Preflight evaluates the guards for the kinds of steps that c.Policy can take, whether or not the cluster
+// needs them now. Its purpose is to reveal configuration problems before an outage.
 func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	// Evaluate the guards as they would be when the policy acts. A policy that sets min_quota_used acts before
 	// the NOSPACE alarm is raised, which counts as maintenance rather than as an outage.
@@ -103,7 +103,7 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	return Check(ctx, &c, guards, preflightSteps(&c)...)
 }
 
-// preflightSteps returns an example of every step that c.Policy can take.
+// preflightSteps returns example steps of the kinds that possibleStepKinds lists.
 func preflightSteps(c *RunContext) []*Step {
 	kinds := possibleStepKinds(c)
 
@@ -123,7 +123,7 @@ func preflightSteps(c *RunContext) []*Step {
 	return steps
 }
 
-// possibleStepKinds returns the kinds of steps that c.Policy can take.
+// possibleStepKinds returns the kinds of steps that c.Policy can take, other than waits and leadership transfers.
 func possibleStepKinds(c *RunContext) []string {
 	kinds := []string{c.Policy.Action}
 	if c.Policy.Action == config.ActionRecoverSpace {

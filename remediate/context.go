@@ -57,7 +57,7 @@ func (k memberKeys) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 }
 
 // AlarmChanged reports whether the NOSPACE alarm has been raised or disarmed since the run was planned.
-// It is always false for actions that cannot disarm the alarm.
+// It is false if the alarms are unknown or the action cannot disarm the alarm.
 func (c *RunContext) AlarmChanged() bool {
 	alarmsKnown := c.Observation.AlarmsErr == nil
 	if !c.Policy.CanClearNoSpace() || !alarmsKnown {
@@ -90,8 +90,9 @@ func (c *RunContext) AlarmSteps() []*Step {
 	return steps
 }
 
-// Fingerprint summarizes an observation in a string that changes when a failed recovery is worth retrying:
-// after keys are deleted, or after a member is restarted, defragmented, or given a different quota.
+// Fingerprint summarizes an observation in a string that changes when a failed recovery is worth retrying. It
+// covers the revision and each reachable member's quota, raft term, and whether its database is small enough to
+// disarm the alarm.
 func Fingerprint(o *etcd.Observation) string {
 	parts := []any{o.Revision()}
 	for _, m := range o.ReachableMembers() {
@@ -121,9 +122,9 @@ type ClusterClient interface {
 	// Compact compacts the keyspace and waits up to 10 seconds for the member to finish.
 	Compact(ctx context.Context, url string, member uint64, revision int64) error
 	// Delete deletes, in one transaction, those keys whose mod revision is unchanged. deleted[i] reports
-	// whether keys[i] was deleted, and revision is the transaction's revision.
+	// whether keys[i] was deleted, and revision is the transaction's revision, or 0 if nothing was deleted.
 	Delete(ctx context.Context, url string, keys []etcd.KeyValue) (deleted []bool, revision int64, err error)
-	// Disarm clears the NOSPACE alarm of one member.
+	// Disarm clears the NOSPACE alarm of one member, which need not be the member at url.
 	Disarm(ctx context.Context, url string, member uint64) error
 	// TryWrite checks that the cluster accepts writes by granting and revoking a lease. No key is changed.
 	TryWrite(ctx context.Context, url string) error
@@ -145,7 +146,8 @@ type History interface {
 	LastActivity() time.Time
 	// TermSince returns when the current raft term was first observed, or the zero time.
 	TermSince() time.Time
-	// DescribeChange describes how o differs from the last observation, or returns "" if nothing has changed.
+	// DescribeChange describes how o differs from the last observation. It returns "" if nothing has changed
+	// unexpectedly or if o is unusable.
 	DescribeChange(o *etcd.Observation) string
 	// ExpectLeader announces that this process is transferring leadership to a member so that the leader
 	// change does not count as instability.
@@ -154,8 +156,8 @@ type History interface {
 	// seconds after done is called, the cluster does not count as unstable if that member is unresponsive.
 	BeginMaintenance(member uint64) (done func())
 	// RevisionAt returns the highest revision that is known to have existed at t. ok is false if there
-	// is no sample that old.
+	// is no sample that old or if the samples cannot be trusted.
 	RevisionAt(t time.Time) (revision int64, ok bool)
-	// FirstSample returns the oldest revision sample. ok is false if there is none.
+	// FirstSample returns the oldest revision sample. ok is false if there is none or if it cannot be trusted.
 	FirstSample() (at time.Time, revision int64, ok bool)
 }

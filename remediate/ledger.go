@@ -13,7 +13,7 @@ import (
 const maxIneffectiveRuns = 2
 
 // Ledger holds past runs and the pause state. In its methods, account is the key under which cooldowns and
-// budgets are tracked; see config.Policy.Account.
+// budgets are tracked; see config.Policy.BudgetKey.
 type Ledger struct {
 	// Runs is sorted newest first and must not be modified.
 	Runs []*Run
@@ -53,7 +53,7 @@ func (l Ledger) RunTimes(cluster, account string, after time.Time) (times []time
 }
 
 // BreakerOpenReason returns why the circuit breaker is open, or an empty string if it is closed. The breaker opens
-// when the last two runs each reclaimed less than a tenth of their estimate.
+// when the last two runs that were expected to reclaim space each reclaimed less than a tenth of their estimate.
 func (l Ledger) BreakerOpenReason(cluster, account string) (reason string) {
 	var ineffective []*Run
 	for _, r := range l.applied(cluster, account) {
@@ -88,8 +88,8 @@ func (l Ledger) CountRecoveries(cluster, policy string, after time.Time) (count 
 	return count
 }
 
-// Snapshots returns the steps that wrote regular (non-rescue) snapshots of the cluster, oldest first. It omits
-// snapshots that a later step deleted.
+// Snapshots returns the successful steps that wrote regular (non-rescue) snapshots of the cluster, oldest first. It
+// omits snapshots that a later step deleted.
 func (l Ledger) Snapshots(cluster string) (snapshots []*Step) {
 	var removed []string
 	for s := range l.steps(cluster) {

@@ -10,8 +10,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// DisarmThresholdRatio is the fraction of the lowest quota that the databases must be under before the NOSPACE alarm is
-// disarmed. Without this margin, the next writes would raise the alarm again.
+// DisarmThresholdRatio is the fraction of the lowest quota that the databases must be under before the NOSPACE
+// alarm is disarmed automatically. Without this margin, the next writes would raise the alarm again.
 const DisarmThresholdRatio = 0.9
 
 // Plan describes everything that a run is allowed to do. The same value is printed, approved, and stored.
@@ -35,7 +35,7 @@ type Condition string
 const (
 	Always       Condition = ""
 	IfFull       Condition = "full"        // a database is still too large
-	IfFragmented Condition = "fragmented"  // a member reports free pages
+	IfFragmented Condition = "fragmented"  // a full database has enough free pages to be worth defragmenting
 	IfEventsHelp Condition = "events_help" // deleting events is the only remaining way to free enough space
 	IfPruned     Condition = "pruned"      // the run has deleted events
 )

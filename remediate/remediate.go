@@ -7,7 +7,7 @@
 // the step, apply it. A run may do less than its plan, never more.
 //
 // The alert that started a run is only a hint: every step follows from the current state of the
-// cluster, and is safe to repeat.
+// cluster and is safe to repeat.
 package remediate
 
 import (
@@ -21,10 +21,11 @@ import (
 
 // Action plans and applies the changes of one run.
 type Action interface {
-	// Plan returns everything that a run of c.Policy is allowed to do, given c.Observation. It changes nothing.
+	// Plan returns everything that a run of c.Policy is allowed to do, given c.Observation. It does not change
+	// the cluster.
 	Plan(ctx context.Context, c *RunContext) (*Plan, error)
 	// Steps returns a phase's next steps, given c.Observation. It returns none if the phase is complete or not
-	// needed. It changes nothing.
+	// needed. It does not change the cluster.
 	Steps(ctx context.Context, c *RunContext, phase Phase) ([]*Step, error)
 	// Apply executes a step, verifies the result, and records it in s. If ctx is canceled, Apply stops after
 	// the current transaction or member.
@@ -57,7 +58,7 @@ type Blocked struct { //nolint:errname // it is a refusal rather than a failure
 	Guard  string // set by the runner if a Guard refuses
 	Reason string // what is wrong, where, and what to do
 	// RetryAfter is the time until the refusal may clear on its own. It is 0 if that time is unknown or an operator
-	// has to act. A manual run waits for the refusal to clear; an alert is retried after this delay.
+	// has to act. A run waits for the refusal to clear only if this delay fits in its remaining wait time.
 	RetryAfter time.Duration
 }
 
@@ -93,7 +94,7 @@ const (
 	StepSnapshot   = "snapshot"
 )
 
-// Step is one change to one member, with its result. Steps are stored and shown by the API.
+// Step is one operation in a run, with its result. Steps are stored and shown by the API.
 type Step struct {
 	Action     string    `json:"action"` // one of the Step constants
 	Phase      int       `json:"phase"`  // index into Plan.Phases
@@ -101,11 +102,11 @@ type Step struct {
 	Member     string    `json:"member"`
 	MemberID   string    `json:"member_id,omitempty"` // in hex, as etcdctl prints it
 	Reason     string    `json:"reason"`
-	StartedAt  time.Time `json:"started_at,omitzero"` // zero if the step is only planned
+	StartedAt  time.Time `json:"started_at,omitzero"` // zero if the step is only planned or its request was not sent
 	FinishedAt time.Time `json:"finished_at,omitzero"`
 
 	// BeforeBytes and AfterBytes are the member's database size before and after the step. For a compaction,
-	// they are the largest in-use size among the voters.
+	// they are the largest in-use size among the voters. For a snapshot, AfterBytes is the size of the file.
 	BeforeBytes int64 `json:"before_bytes"`
 	AfterBytes  int64 `json:"after_bytes"`
 	// Keys is the number of keys to delete and, once the step has run, the number that were deleted.
@@ -117,13 +118,13 @@ type Step struct {
 	Revision int64  `json:"revision"`
 	Error    string `json:"error"`
 
-	// Tentative marks a planned step that depends on the result of earlier steps. It has no sizes.
+	// Tentative marks a planned step that depends on a condition or on earlier steps. It has no sizes.
 	Tentative bool `json:"tentative,omitempty"`
 
 	EstimatedReclaimBytes int64    `json:"estimate_bytes,omitempty"` // bytes that the step is expected to reclaim
 	File                  string   `json:"file,omitempty"`           // path of the snapshot
 	Removed               []string `json:"removed,omitempty"`        // older snapshots that retention deleted
-	Warning               string   `json:"warning,omitempty"`        // a problem that needs attention even though the step succeeded
+	Warning               string   `json:"warning,omitempty"`        // a problem in a step that succeeded
 
 	// These fields identify the cluster and the state of its raft log when a snapshot was taken. The raft
 	// state reveals a restore: a restored cluster may keep its ID and even have a higher revision (etcdutl

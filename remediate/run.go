@@ -87,8 +87,8 @@ type Run struct {
 	RetryAfter time.Duration `json:"-"`
 	// StepRejected is set if a defragmentation failed with an error that is not transient.
 	StepRejected bool `json:"-"`
-	// StalledFingerprint is the cluster's Fingerprint after a recovery failed to free enough space. The recovery is not
-	// worth retrying until the fingerprint changes.
+	// StalledFingerprint is the cluster's Fingerprint after a recovery failed to free enough space. The
+	// recovery is not worth retrying until the fingerprint changes.
 	StalledFingerprint string `json:"-"`
 
 	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
@@ -96,14 +96,14 @@ type Run struct {
 	Waited         time.Duration `json:"waited_ns,omitempty"` // time that does not count toward max_duration
 }
 
-// BudgetKey identifies the cooldown and the budget that the run counts toward; see config.Policy.Account.
+// BudgetKey identifies the cooldown and the budget that the run counts toward; see config.Policy.BudgetKey.
 func (r *Run) BudgetKey() string { return config.Policy{Name: r.Policy, Action: r.Action}.BudgetKey() }
 
 // Ended reports whether the run has a final outcome.
 func (r *Run) Ended() bool { return r.Outcome != "" && r.Outcome != AwaitingApproval }
 
-// HasStartedChanges reports whether the run has started to change the cluster. Such runs count toward the
-// cooldown and the budget.
+// HasStartedChanges reports whether the run has started any step other than a wait, including a snapshot. Only
+// such runs can count toward the cooldown and the budget.
 func (r *Run) HasStartedChanges() bool {
 	for _, s := range r.Steps {
 		if !s.StartedAt.IsZero() && s.Action != StepWait {
@@ -166,7 +166,7 @@ func (r *Run) LastSuccessfulStep(kind string) *Step {
 	return nil
 }
 
-// HasCompletedStep reports whether the run has completed a step of the given kind for the given member in the given phase.
+// HasCompletedStep reports whether the run has completed a step of the given kind for a member in a phase.
 // A member ID of 0 matches any member.
 func (r *Run) HasCompletedStep(phase Phase, kind string, member uint64) bool {
 	return slices.ContainsFunc(r.Steps, func(s *Step) bool {

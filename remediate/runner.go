@@ -27,24 +27,25 @@ const (
 	storeRetryDelay = 5 * time.Second  // delay between attempts to store the outcome
 	approvalTimeout = 30 * time.Minute // how long an operator has to approve a plan
 
-	// maxOutageWait replaces Runner.MaxWait for alert-triggered runs during an outage.
+	// maxOutageWait replaces Runner.MaxWait until the first step of an alert-triggered run during an outage.
 	maxOutageWait = 25 * time.Second
 	// extraWaitAfterStart is added to Runner.MaxWait once a run has taken a step so that a brief refusal does
 	// not leave the work half done.
 	extraWaitAfterStart = 2 * time.Minute
 
-	// maxObservationAge is the maximum age of the observation from which a step is chosen.
+	// maxObservationAge is how old an observation may be before the runner observes again and rechecks the step.
 	maxObservationAge = 200 * time.Millisecond
 	// maxRetries is the number of failed steps that a phase tolerates during an outage; see mayContinue.
 	maxRetries = 3
 )
 
-// PlanGuardName is the guard name recorded when a run is refused because its plan no longer fits the cluster or
-// the policy.
+// PlanGuardName is the guard name recorded when a run is refused because a plan cannot be made or no longer
+// applies.
 const PlanGuardName = "plan"
 
 var (
-	// ErrQueued is returned by Reservation.Acquire while another run in this process has reserved the cluster.
+	// ErrQueued is returned by Reservation.Acquire while another run in this process has reserved the cluster
+	// or max_concurrent_clusters has been reached.
 	ErrQueued = errors.New("another run is in progress")
 
 	errAlarmChanged = errors.New("the NOSPACE alarm was raised or disarmed")
@@ -83,7 +84,8 @@ type Runner struct {
 	State       State
 	Reservation Reservation
 	Log         *slog.Logger
-	// MaxWait is the total time that the run may spend waiting for temporary refusals to clear.
+	// MaxWait is the total time that the run may spend waiting for temporary refusals to clear; see waitLimit
+	// for exceptions.
 	MaxWait time.Duration
 
 	began         time.Time     // when planning began
@@ -594,7 +596,8 @@ func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
 	)
 }
 
-// finish sets the run's outcome and stores the run. A non-nil err overrides the given outcome.
+// finish sets the run's outcome and stores the run. The given outcome is overridden if err is not nil or
+// the run had nothing to do.
 func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	c := r.Context
 	run := c.Run
@@ -671,8 +674,8 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 	}
 }
 
-// recordRefusal records why the run was refused. It also adds the refusal to r.Guards, unless a refusal with
-// the same name is already there, so that refusals by actions and by guards are listed together.
+// recordRefusal records why the run was refused. It also adds the refusal to r.Verdicts, unless a refusal by
+// the same guard is already there, so that refusals by actions and by guards are listed together.
 func (r *Run) recordRefusal(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.RetryAfter

@@ -43,7 +43,7 @@ func (c *RunContext) SnapshotName() string {
 	return c.ClusterName + "-" + c.Now().UTC().Format(SnapshotTimeLayout) + ".db"
 }
 
-// WhyNoSnapshot explains why there is no verified snapshot from the last Policy.RequireSnapshot. It
+// WhyNoSnapshot explains why there is no verified snapshot younger than Policy.RequireSnapshot. It
 // returns an empty string if there is such a snapshot.
 func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)

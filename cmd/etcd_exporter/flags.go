@@ -153,7 +153,7 @@ func (f *flags) addWebFlags() {
 	f.flag("web.enable-pprof", "Serve Go runtime profiles at /debug/pprof/. (default: off)").BoolVar(&f.options.Pprof)
 }
 
-// parse parses and validates the command line. Its error messages never contain a newline.
+// parse parses and validates the command line.
 func (f *flags) parse(args []string) (app.Options, error) {
 	o := &f.options
 	if err := f.checkMissingValues(args); err != nil {
@@ -198,8 +198,8 @@ func (f *flags) fillCluster(c *config.Cluster) {
 	}
 }
 
-// checkMissingValues returns an error if a flag is missing its value. In a program with a default command,
-// kingpin blames the wrong flag for this mistake, or reports no error at all if the flag comes last.
+// checkMissingValues returns an error if a global flag is missing its value. In a program with a default
+// command, kingpin blames the wrong flag for this mistake, or reports no error at all if the flag comes last.
 func (f *flags) checkMissingValues(args []string) error {
 	for i, arg := range args {
 		name, isFlag := strings.CutPrefix(arg, "--")

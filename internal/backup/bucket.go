@@ -163,7 +163,8 @@ func (b *bucket) open() (bucketReader, error) {
 	return b.reader, nil
 }
 
-// list returns all objects under the prefix. It calls progress once per object.
+// list returns the objects under the prefix, except for those in ignored directories. It calls progress
+// once per object.
 func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 	reader, err := b.open()
 	if err != nil {

@@ -75,7 +75,7 @@ type sample struct {
 }
 
 // Observe records the cluster's state so that snapshots can be compared with it. If the observation
-// includes etcd.Processes, the members' start times can also rule out a restore before the first
+// includes etcd.WithProcessInfo, the members' start times can also rule out a restore before the first
 // observation.
 func (s *Store) Observe(o *etcd.Observation) {
 	// Without quorum, the revision may be stale. Behind a proxy, no members are visible.
@@ -297,7 +297,7 @@ func containsInitialMembers(c *Contents, clusterID uint64) bool {
 
 	const idSize = 8 // bytes per encoded ID
 
-	// search tries every subset. initialIDs holds the encoded IDs chosen so far.
+	// search tries every subset of up to maxInitialMembers IDs. initialIDs holds the encoded IDs chosen so far.
 	var search func(initialIDs []byte, rest []uint64) bool
 	search = func(initialIDs []byte, rest []uint64) bool {
 		for i, id := range rest {

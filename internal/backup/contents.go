@@ -26,7 +26,8 @@ type Contents struct {
 	StartRevision int64
 	// Keys is the number of live keys at Revision.
 	Keys int64
-	// Usage breaks down key counts and sizes by key prefix.
+	// Usage breaks down key counts and sizes by key prefix. It is nil for the files in a StoreStatus;
+	// use StoreStatus.Usage instead.
 	Usage *usage.Usage
 
 	StorageVersion string        // empty before etcd 3.6

@@ -60,7 +60,7 @@ type meta struct {
 	pageSize    uint64
 	root        uint64 // root page of the bucket tree
 	freelist    uint64 // page that lists the IDs of the free pages
-	pages       uint64 // number of pages in the file
+	pages       uint64 // number of allocated pages, including free pages; the file may be larger
 	transaction uint64
 }
 

@@ -48,8 +48,8 @@ func (s *Store) splitPath() (root string, glob []string) {
 	return root, glob
 }
 
-// walkLocal returns the files under root that match glob, or all files if glob is nil. An unreadable
-// subdirectory is returned as a File with a Problem.
+// walkLocal returns the files under root that match glob, or, if glob is nil, all files outside ignored
+// directories. An unreadable subdirectory is returned as a File with a Problem.
 func walkLocal(root string, glob []string, progress func()) ([]File, error) {
 	var files []File
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {

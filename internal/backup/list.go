@@ -88,7 +88,7 @@ func (s *Store) listAll(ctx context.Context, progress func()) ([]File, error) {
 }
 
 // addSizes fetches object sizes, which object store listings do not include. It starts with the newest
-// object and stops after the first non-empty object.
+// object and stops at the first non-empty object or the first error.
 func (s *Store) addSizes(ctx context.Context, files []File) {
 	if s.bucket == nil {
 		return
@@ -191,8 +191,9 @@ func (f File) hasContent() bool {
 // seriesKey. If one file in a series begins with a snapshot header, every file in the series counts as a
 // snapshot. This saves a request per old backup and ensures that a damaged new backup is not overlooked.
 //
-// It opens every file that is newer than the newest snapshot, plus one older file per series. If a newer
-// file cannot be read, that file's Problem is set. An error means that the store is not responding.
+// It checks the files that are newer than the newest snapshot, plus one older file per series, within the
+// limits of maxFailuresPerSeries and maxOlderSniffed. If a newer file cannot be read, that file's Problem is
+// set. An error means that the store is not responding.
 func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress func()) (map[string]bool, error) {
 	isSnapshotSeries := map[string]bool{}
 	failures := map[string]int{}

@@ -122,7 +122,7 @@ func withStallTimeout(ctx context.Context) (context.Context, *time.Timer, contex
 	}
 }
 
-// Read implements io.Reader. It returns a *Problem if the content cannot be unpacked.
+// Read implements io.Reader. It returns a *Problem if the content cannot be unpacked or exceeds maxSize.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.content.Read(p)
 	r.remaining -= int64(n)

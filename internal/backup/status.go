@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// settleTime is how long a file must remain unchanged to count as complete. A file whose size fits a
-	// complete snapshot is read immediately. However, some tools preallocate space before copying, so such
+	// settleTime is how long a file must remain unchanged to count as complete. A file that has a valid
+	// size for a snapshot is read immediately. However, some tools preallocate space before copying, so such
 	// a file counts as invalid only after it has remained unchanged for shortSettleTime.
 	settleTime      = time.Minute
 	shortSettleTime = 10 * time.Second
@@ -173,6 +173,7 @@ func (s *Store) logOnce(f File, state *fileState, p Problem) {
 
 // Verify reads complete files, newest first, until it reaches a valid snapshot. It reports whether a new
 // valid snapshot was found. A file is read again only if the previous attempt could not verify it.
+// Verify does nothing if Config.Verify is false.
 func (s *Store) Verify(ctx context.Context) (found bool) {
 	if !s.Config.Verify {
 		return false

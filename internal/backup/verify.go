@@ -90,8 +90,8 @@ func VerifyFile(ctx context.Context, path, scratch string, progress func(read in
 	return s.verifyFile(ctx, f, progress)
 }
 
-// verifyFile verifies a listed file. It returns an error if the store fails or the file changes while
-// it is being read.
+// verifyFile verifies a listed file. It returns an error if the store fails, or if the file appears
+// invalid but has changed since it was listed.
 func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verification, error) {
 	return runInSlot(ctx, s.verifySlot, func() (Verification, error) {
 		var v Verification

@@ -15,9 +15,9 @@ import (
 // adjacent lines.
 const maxMarks = 3
 
-// Sanitize makes untrusted text safe to display and truncates it to maxLength characters. To keep one name
-// from passing for another, it replaces each run of control characters, including invisible and
-// bidirectional formatting characters, with U+FFFD. Sanitize does not escape HTML.
+// Sanitize makes untrusted text safe to display. Text beyond maxLength characters is replaced with an ellipsis.
+// To keep one name from passing for another, each run of control characters, including invisible and
+// bidirectional formatting characters, is replaced with U+FFFD. Sanitize does not escape HTML.
 func Sanitize(text string, maxLength int) string {
 	var (
 		out      strings.Builder
@@ -55,7 +55,7 @@ func Sanitize(text string, maxLength int) string {
 	return strings.TrimSpace(out.String())
 }
 
-// Printable turns a name or an error message from an untrusted source into a single line of at most
+// Printable turns a name or an error message from an untrusted source into a single line, truncated after
 // 1000 characters. See Sanitize.
 func Printable(text string) string { return Sanitize(text, 1000) }
 

@@ -143,8 +143,8 @@ func read[T any](
 	return response, err
 }
 
-// send calls f to send a request. If the member rejects the auth token, send logs in again and calls f
-// once more.
+// send calls f to send a request. It retries only if the member rejects the auth token or reports an outdated
+// auth revision; see withToken.
 func (c *Client) send(ctx context.Context, method string, f requestFunc) error {
 	began := time.Now()
 	// If ctx has expired before the request is sent, a timeout does not indicate a broken connection.
@@ -182,9 +182,9 @@ func (c *Client) Close() {
 
 // Send sends a request that changes the cluster or takes a long time. Only package mutate may call it.
 //
-// The request is not retried unless it was rejected because of an expired auth token. If the connection is
-// lost or ctx is done, the member may still execute the request, so the caller has to check whether it took
-// effect.
+// The request is retried only if the member rejects the auth token or reports an outdated auth revision. If
+// the connection is lost or ctx is done, the member may still execute the request, so the caller has to check
+// whether it took effect.
 //
 // If member is not 0, the request must reach that member. Send then opens a dedicated connection and
 // verifies which member responds. It returns ErrOtherMember if every attempt reaches a different member.

@@ -35,7 +35,7 @@ type Cluster struct {
 	lastMember       map[string]uint64         // ID of the member that last responded, by endpoint URL
 	lastFailure      map[string]Reason         // by endpoint URL; empty if the endpoint was up
 	wasStalled       map[string]bool           // EndpointState.Stalled, by endpoint URL
-	errorCounts      map[RPCErrorKey]uint64    // failed requests since startup
+	errorCounts      map[RPCErrorKey]uint64    // unexpected failures since startup
 	peerCertificates map[string]*cached[chain] // by peer URL
 	compaction       compaction
 }
@@ -144,7 +144,7 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 }
 
 // OwnCertificates returns the client certificate chain (leaf first) and the certificates in the CA file.
-// Either result is nil if its file is not configured or the credentials could not be loaded.
+// Either result is nil if its file is not configured or the credentials have never been loaded.
 func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 	secrets, err := c.currentSecrets()
 	if err != nil {

@@ -150,7 +150,7 @@ func mayBeRemote(m Member) bool {
 }
 
 // discoveryPolicy decides which advertised URLs may be used. Anyone who can add a member controls the member list,
-// so without these checks they could make the exporter present its client certificate to an arbitrary
+// so without these checks they could make this process present its client certificate to an arbitrary
 // service.
 type discoveryPolicy struct {
 	scheme   string         // https if any configured endpoint uses TLS

@@ -26,8 +26,8 @@ var (
 	ErrTooManyOps       = rpctypes.ErrTooManyOps
 	ErrNotLeader        = rpctypes.ErrNotLeader
 
-	// ErrOtherMember means that a URL is served by several members, so a request cannot be reliably
-	// directed to a specific member.
+	// ErrOtherMember means that a request for a specific member was not sent because a different member
+	// responded at the URL, as can happen behind a load balancer.
 	ErrOtherMember = errors.New("a different member responded at this URL, which may be a load balancer")
 
 	errClosed        = errors.New("client is closed")
@@ -55,7 +55,7 @@ func isTokenError(err error) bool {
 // Error describes a failed request to one endpoint.
 type Error struct {
 	Method     string // Status, MemberList, Range, Authenticate, ...
-	Code       string // gRPC code; Unavailable if there was no connection
+	Code       string // gRPC code; defaults to Unavailable, as when there was no connection
 	FromServer bool   // the error came from the member, which is therefore running
 	Err        error
 }
@@ -143,9 +143,9 @@ func isFromServer(err error) bool {
 	}
 }
 
-// contextError returns ctx.Err() in place of the various errors that gRPC reports when ctx interrupts a
-// request. Server errors are returned unchanged, as are login timeouts so that IsLoginTimeout still
-// recognizes them.
+// contextError returns ctx.Err() if ctx is done, even if err is nil, to replace the various errors that gRPC
+// reports for an interrupted request. Server errors are returned unchanged, as are login timeouts so that
+// IsLoginTimeout still recognizes them.
 func contextError(ctx context.Context, err error) error {
 	if ctx.Err() == nil || isFromServer(err) || IsLoginTimeout(err) {
 		return err
@@ -163,8 +163,8 @@ func isTimeout(err error) bool {
 	return ok && netErr.Timeout()
 }
 
-// IsTransient reports whether a request failed because of a timeout, a lost connection, or a leader change,
-// and may therefore succeed if it is retried.
+// IsTransient reports whether a request may succeed if it is retried, as after a timeout, a lost connection, or
+// a leader change. It relies on Error.Code, so local errors such as invalid credential files also count.
 func IsTransient(err error) bool {
 	// gRPC cancels a request that is still in flight when a replaced connection is closed.
 	transient := []string{codes.Unavailable.String(), codes.DeadlineExceeded.String(), codes.Canceled.String()}
@@ -200,7 +200,7 @@ const (
 	ReasonTimeout       Reason = "timeout"       // no response before the deadline
 	ReasonDefragmenting Reason = "defragmenting" // Status timed out and /metrics reports a defragmentation
 	ReasonTLS           Reason = "tls"           // mismatched TLS settings or an untrusted certificate
-	ReasonAuth          Reason = "auth"          // the user, password, or token was rejected
+	ReasonAuth          Reason = "auth"          // the credentials are unusable or were rejected, or access was denied
 	ReasonDNS           Reason = "dns"           // the host name has never resolved, or DNS is failing
 	ReasonNotEtcd       Reason = "not_etcd"      // the server only emulates etcd
 	ReasonOther         Reason = "other"

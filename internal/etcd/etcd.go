@@ -135,7 +135,7 @@ type KeyValue struct {
 	Key         []byte
 	Value       []byte
 	ModRevision int64
-	Size        int  // size of the stored record in bytes (only set by Range with values)
+	Size        int  // size of the stored record in bytes (only valid for a Range with values)
 	Created     bool // this change created the key (only set by Watch)
 	Deleted     bool // this change deleted the key (only set by Watch)
 

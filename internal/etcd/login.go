@@ -19,7 +19,7 @@ import (
 // stream, and would therefore keep Status and Snapshot from working without a quorum. clientv3 would also
 // log in separately for concurrent requests and for each connection that Send opens.
 type login struct {
-	token     atomic.Pointer[string] // nil before the first login; empty if auth is disabled
+	token     atomic.Pointer[string] // nil until a login succeeds or after one is rejected; empty if auth is disabled
 	semaphore chan struct{}          // held during Authenticate so that concurrent requests share one login
 }
 
@@ -67,9 +67,9 @@ func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) 
 }
 
 // firstLogin tries to obtain a token, using at most one-third of the time left until ctx expires. It
-// returns an error only if the credentials were rejected or the connection failed. Without a quorum, the
-// cluster cannot issue a token, but a request is still worth sending because some RPCs, such as Status, do
-// not need a token.
+// returns an error only if the credentials were rejected, TLS verification is disabled, or the connection
+// failed. Without a quorum, the cluster cannot issue a token, but a request is still worth sending because
+// some RPCs, such as Status, do not need a token.
 func (c *Client) firstLogin(ctx context.Context, conn *connection) error {
 	ctx, cancel := withDeadlineFraction(ctx, 1.0/3)
 	defer cancel()

@@ -42,7 +42,7 @@ type Observation struct {
 	CompactErr      error
 
 	PeerCertificates []PeerCertificate      // requires WithCertificates
-	RPCErrors        map[RPCErrorKey]uint64 // number of failed requests to the cluster since startup
+	RPCErrors        map[RPCErrorKey]uint64 // number of unexpected request failures since startup
 }
 
 // EndpointState holds the responses of one endpoint. Each request has its own error field.
@@ -199,7 +199,7 @@ func (o *Observation) Voters() []MemberState {
 func QuorumSize(voters int) int { return voters/2 + 1 }
 
 // VoterHealth returns the health of each voter. Until a member list is available, each configured
-// endpoint stands in for a voter and counts as unhealthy if it is down.
+// endpoint stands in for a voter and counts as unhealthy if it is known to be down.
 func (o *Observation) VoterHealth() []Condition {
 	if len(o.Members) == 0 {
 		return o.configuredEndpointHealth()
@@ -279,8 +279,8 @@ func (o *Observation) HasLeader() Condition {
 	}
 }
 
-// FailureTolerance returns how many more voters can fail before quorum is lost. If the number cannot be
-// determined, as when a voter cannot be observed, reason explains why.
+// FailureTolerance returns how many more voters can fail before quorum is lost. n is negative if quorum is
+// already lost. If n cannot be determined, as when a voter cannot be observed, reason explains why.
 func (o *Observation) FailureTolerance() (n int, reason string) {
 	voters := o.VoterHealth()
 	if len(voters) == 0 {
@@ -306,8 +306,8 @@ const (
 	ViewClusterID  = "cluster_id"
 )
 
-// Views returns the value that each voter's endpoint reports for a property, keyed by URL. Learners are
-// omitted because they refuse to list members and lag behind by design.
+// Views returns the value that each voter's endpoint reports for a property, keyed by URL. Endpoints that
+// report no value are omitted, as are learners, which refuse to list members and lag behind by design.
 func (o *Observation) Views(property string) map[string]string {
 	views := map[string]string{}
 	for i := range o.Endpoints {
@@ -371,8 +371,8 @@ func (o *Observation) oneURLPerView(property string) []string {
 	return slices.Sorted(maps.Values(lowestURL))
 }
 
-// DeriveMembers derives ClusterID and Members from what most endpoints report. It also updates each endpoint's Quota
-// and FailureReason fields.
+// DeriveMembers sets ClusterID, Members, and MemberListErr based on what most endpoints report. It also updates
+// each endpoint's Quota and FailureReason fields.
 //
 // lastList is the fallback in case no endpoint returned a member list, and may be nil. lastMember maps each
 // endpoint to the member that last responded there.
@@ -507,7 +507,8 @@ func (o *Observation) memberList() *MemberList {
 	return list
 }
 
-// Leader returns the leader. ok is false if no voter reports a leader or the voters disagree.
+// Leader returns the leader. ok is false if no voter reports a leader, the voters disagree, or the leader is not
+// in the member list.
 func (o *Observation) Leader() (leader MemberState, ok bool) {
 	var id uint64
 	for _, m := range o.Voters() {

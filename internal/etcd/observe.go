@@ -17,8 +17,8 @@ import (
 type ObserveOption uint8
 
 const (
-	// WithCertificates reads the certificates presented at the client and peer URLs, with at most one handshake
-	// per URL every 10 minutes.
+	// WithCertificates reads the certificates presented at the client and peer URLs. Certificates are cached for
+	// 10 minutes, and failures for 1 minute.
 	WithCertificates ObserveOption = 1 << iota
 	// WithCompactRevision determines the compacted revision.
 	WithCompactRevision
@@ -126,7 +126,8 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	return o
 }
 
-// wasDown reports whether an endpoint was completely unresponsive in the last observation.
+// wasDown reports whether an endpoint was down in the last observation, rather than merely stalled or being
+// defragmented.
 func (c *Cluster) wasDown(endpoint string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,7 +137,7 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	return failure != "" && !wasBusy
 }
 
-// deriveMembers records which member serves each endpoint and calls o.Join with the state from earlier observations.
+// deriveMembers records which member serves each endpoint and then calls o.DeriveMembers.
 func (c *Cluster) deriveMembers(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -161,7 +161,7 @@ func (c *Client) Range(ctx context.Context, req RangeRequest) (RangeResponse, er
 	return response, err
 }
 
-// HashKV returns the hash of all keys at a revision. If auth is enabled, it requires the root role.
+// HashKV returns the hash of the key-value history up to a revision. If auth is enabled, it requires the root role.
 func (c *Client) HashKV(ctx context.Context, revision int64) (KVHash, error) {
 	hashKV := func(ctx context.Context, client *clientv3.Client) (*clientv3.HashKVResponse, error) {
 		return client.HashKV(ctx, c.dialer.url, revision)

@@ -11,7 +11,7 @@ import (
 )
 
 // Survivors returns the members that are still responding after the cluster has lost quorum, starting with
-// the member that has the newest data. It returns nil if the cluster has a quorum.
+// the member that has the newest data. It returns nil if the cluster has a quorum or no endpoint is up.
 //
 // Unlike HasQuorum, Survivors needs neither a member list nor access to the other members, and it ignores
 // endpoints that belong to another cluster.

@@ -60,7 +60,7 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 	return "", keys, nil
 }
 
-// CountKeys counts all keys except those that the API server and the remediator use for bookkeeping.
+// CountKeys counts all keys except the API server's compact_rev_key and the remediator's keys under /etcdops/.
 func (f *Finder) CountKeys(ctx context.Context, api API) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -18,8 +18,8 @@ const (
 )
 
 // Label converts a group name to a label value that is valid UTF-8, non-empty, limited in length, and
-// unique to that name. Names that are valid in Kubernetes are unchanged. Other names are escaped like Go
-// strings. No name maps to the reserved values __other__ or __leaf__.
+// unique to that name. Valid Kubernetes names of up to 200 bytes are unchanged. Other names are escaped like
+// Go strings and truncated if needed. No name maps to the reserved values __other__ or __leaf__.
 func Label(name []byte) string {
 	switch text := escape(name); {
 	case text == "":

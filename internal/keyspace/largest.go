@@ -91,7 +91,8 @@ func (u Usage) Name() string {
 	}
 }
 
-// LargestGroup runs EstimateDatabase with Thorough effort and returns the largest group.
+// LargestGroup runs EstimateDatabase with Thorough effort and returns the largest group, or the zero Usage if
+// there are no keys.
 func LargestGroup(ctx context.Context, api API, inUse int64) (Usage, error) {
 	estimate, err := EstimateDatabase(ctx, api, inUse, Thorough)
 	if err != nil || len(estimate.Groups) == 0 {

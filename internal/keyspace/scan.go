@@ -154,8 +154,8 @@ func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 	return s.split(ctx, p, keys[0])
 }
 
-// split divides a part into windows of at most maxWindowKeys keys, which later scans count separately. first
-// is the first key in the part.
+// split divides p, where possible, into parts of at most maxWindowKeys keys, which later scans count
+// separately. first is the first key in p.
 func (s *scan) split(ctx context.Context, p part, first string) error {
 	isKeyTooLong := len(first) > len(s.prefix)+maxSplitLength
 	canSplit := s.partsLeft > 0 && !isKeyTooLong

@@ -48,7 +48,7 @@ type Object struct {
 
 // DecodeEvent decodes a stored value, which is either protobuf in a Kubernetes envelope or, in older
 // clusters, JSON. Events created through events.k8s.io are also stored as core/v1. DecodeEvent returns
-// ErrEncrypted for an encrypted value. For any other value that is not an Event with a name and a
+// ErrEncrypted for an encrypted value. If any other value exceeds 512 KiB or is not an Event with a name and a
 // namespace, the error wraps ErrNotEvent.
 func DecodeEvent(value []byte) (event Event, err error) {
 	defer func() { // the generated decoders may panic

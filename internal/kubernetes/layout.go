@@ -71,7 +71,7 @@ func RootOfEvents(prefix string) (root string, ok bool) {
 	return strings.CutSuffix(prefix, Events+"/")
 }
 
-// IsEventsPrefix reports whether prefix ends with /events/ or /events/NAMESPACE/, regardless of the root.
+// IsEventsPrefix reports whether prefix is an absolute path that ends with /events/ or /events/NAMESPACE/.
 func IsEventsPrefix(prefix string) bool {
 	return eventsPrefix.MatchString(prefix)
 }

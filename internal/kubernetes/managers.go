@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 )
 
-// An object has one managedFields entry for each combination of manager, operation, and subresource. When a
+// An object has one managedFields entry per manager, operation, subresource, and (for updates) API version. When a
 // request adds a field or changes its value, the API server assigns the field to that request's entry,
 // removes the field from all other entries, and updates the owning entry's time, which has a resolution of
 // one second. Entries for the scale subresource have no time. A removed field disappears from its entry,
@@ -70,7 +70,7 @@ func ownerOfChanges(before, after *object) Write {
 }
 
 // onlyManager attributes a write to the manager that all entries have in common. If the entries have
-// different managers, the writer is Undecided.
+// different or unnamed managers, the writer is Undecided.
 func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 	w := Write{Writer: entries[0].Manager, Subresource: entries[0].Subresource}
 	for _, entry := range entries {

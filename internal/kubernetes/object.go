@@ -68,8 +68,8 @@ func (o *object) decode(into message) error {
 // fullKind returns the API version and kind, such as "apps/v1 Deployment".
 func (o *object) fullKind() string { return o.APIVersion + " " + o.Kind }
 
-// content returns the object's fields by their JSON names, without managedFields. It returns nil if the
-// object cannot be decoded.
+// content returns the object's fields by their JSON names, without managedFields. For protobuf kinds that
+// newMessage does not list, it returns only the metadata. It returns nil if the object cannot be decoded.
 func (o *object) content() map[string]any {
 	var content map[string]any
 	if o.protobuf {

@@ -47,7 +47,7 @@ type Write struct {
 	Writer        string
 	UnknownReason UnknownReason // empty if there is a Writer
 	Subresource   string        // the subresource that was written, such as status
-	Unchanged     bool          // whether nothing changed except timestamps and managed fields
+	Unchanged     bool          // only timestamps and managed fields changed; always false for a Lease
 }
 
 // AttributeWrite determines who made a change by comparing the value with the previous value.

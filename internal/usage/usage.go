@@ -185,7 +185,7 @@ func directoryOf(name string, depth int) string {
 	return name[:end]
 }
 
-// Sub returns the change from old to u.
+// Sub returns the change from old to u. The result has no Secrets or largest objects.
 func (u *Usage) Sub(old *Usage) *Usage {
 	difference := New()
 	for name, sum := range u.directories {

@@ -20,7 +20,7 @@ type Summary struct {
 type Table struct {
 	By   string `json:"by"` // the property, such as "writer" or "namespace"
 	Rows []Row  `json:"rows"`
-	// Partial is true if rarely written names were dropped to limit memory use, in which case the counts may
+	// Partial is true if the smallest rows were dropped to limit memory use, in which case the counts may
 	// be too low.
 	Partial bool `json:"partial"`
 }
@@ -39,8 +39,8 @@ type Count struct {
 	Writes  int `json:"writes"` // puts and deletes
 	Created int `json:"created"`
 	Deleted int `json:"deleted"`
-	// Unchanged counts updates that changed nothing but timestamps and managed fields. The count is an
-	// estimate because timestamps are recognized by their format.
+	// Unchanged counts updates that changed nothing but timestamps and managed fields, excluding Leases. The
+	// count is an estimate because timestamps are recognized by their format.
 	Unchanged int `json:"unchanged"`
 	Bytes     int `json:"bytes"` // size of the keys and values that were put
 }

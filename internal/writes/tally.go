@@ -18,7 +18,7 @@ import (
 const (
 	maxNames      = 10_000 // per table
 	maxNameLength = 256    // in bytes
-	maxTouches    = 5      // per writer
+	maxTouches    = 5      // entries in Row.TopTargets
 	maxNotes      = 10     // per summary
 )
 

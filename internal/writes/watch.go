@@ -5,7 +5,7 @@
 // reason and by involved object.
 //
 // etcd does not record who wrote a key. The writer is inferred by comparing an object with its previous
-// version and may be unknown; see kubernetes.Attribute.
+// version and may be unknown; see kubernetes.AttributeWrite.
 //
 // A Watcher opens one watch on one member, preferably a follower. That member sends both the new and the
 // previous value with every change. To limit this traffic, the watch stops after receiving 1 GiB.
@@ -70,8 +70,8 @@ type client interface {
 }
 
 // Watch starts counting writes to the keys under prefix, or to all keys if prefix is empty. Counting
-// continues in the background until duration has elapsed or ctx is canceled. Watch returns an error if no
-// member can be watched.
+// continues in the background until duration has elapsed, ctx is canceled, 1 GiB has been received, or etcd
+// denies the watch. Watch returns an error if no member can be watched.
 func Watch(ctx context.Context, cluster *etcd.Cluster, prefix string, duration time.Duration) (*Watcher, error) {
 	listMembers := func(ctx context.Context) []member { return observeMembers(ctx, cluster) }
 	return start(ctx, listMembers, prefix, duration)

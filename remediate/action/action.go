@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package action plans the remediator's actions (defrag, compact, prune_events, disarm,
-// snapshot and recover_space) and applies their steps.
+// snapshot, and recover_space) and applies their steps.
 //
 // Each step is chosen from the newest observation, so a new run continues where an interrupted one
 // stopped.
@@ -24,7 +24,7 @@ import (
 const (
 	refusedKeep      = "keep"       // the revisions are too recent to compact, or their age is unknown
 	refusedOlderThan = "older_than" // too few events are old enough to clear the alarm
-	refusedMaxKeys   = "max_keys"   // ending the alarm would require deleting more than max_keys events
+	refusedMaxKeys   = "max_keys"   // clearing the alarm would require deleting more than max_keys events
 	refusedValues    = "values"     // the values are encrypted at rest or are not events
 )
 
@@ -68,8 +68,8 @@ func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remed
 		a.pruner.startRevision = c.Observation.Revision()
 	}
 
-	// Defragmentation takes one step per member, and pruning takes one step per batch. All other phases take a
-	// single step.
+	// Defragmentation takes separate steps for each member, and pruning takes one step per batch. All other
+	// phases take a single step.
 	multiStep := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
 	if !multiStep && c.Run.HasCompletedStep(phase, phase.Action, 0) {
 		return nil, nil

@@ -188,8 +188,8 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 		return true
 	}
 
-	// During a NOSPACE alarm, skip a member that would gain nothing or has already been defragmented since the
-	// alarm was raised.
+	// During a NOSPACE alarm, skip a member that would gain nothing or whose last defragmentation is still up
+	// to date; see lastDefrag.
 	return !defragGainsNothing(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 

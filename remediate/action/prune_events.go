@@ -22,10 +22,12 @@ import (
 )
 
 const (
-	// pruneTargetRatio is the database size, as a fraction of the quota, at which a recovery stops deleting events.
+	// pruneTargetRatio is the database size, as a fraction of the quota, that a recovery from NOSPACE aims for
+	// when it selects the events to delete.
 	pruneTargetRatio = 0.8
 
-	// maxKeysPerStep limits how many keys one step deletes. The guards check the cluster between steps.
+	// maxKeysPerStep limits how many keys one step deletes, though the last page read may exceed it. The guards
+	// check the cluster between steps.
 	maxKeysPerStep = 20_000
 	// maxPacedTxnKeys limits the keys per transaction when deletes are rate limited. It is low because a
 	// transaction blocks other writers.
@@ -34,7 +36,7 @@ const (
 	// allows 128 operations per transaction (--max-txn-ops).
 	maxUnpacedTxnKeys = 100
 
-	// maxBatchAge is how long a batch may be used after it was read. The limit is short enough that the
+	// maxBatchAge is how old a batch may be when its step is chosen. The limit is short enough that the
 	// cluster cannot have been restored from a backup in the meantime.
 	maxBatchAge = 10 * time.Second
 )
@@ -365,6 +367,7 @@ func explainShortfall(
 }
 
 // prunedDuringAlarm returns how many events this run and earlier runs have deleted during the current alarm.
+// A step whose result was never stored counts with its planned number of keys.
 func prunedDuringAlarm(c *remediate.RunContext) (keys int64) {
 	for _, s := range c.AlarmSteps() {
 		if s.Action == remediate.StepPrune {
@@ -453,8 +456,8 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 		return nil, err
 	}
 
-	// During a NOSPACE alarm, canFreeEnoughSpace has already selected the events. Otherwise, select all events that are
-	// old enough.
+	// During a NOSPACE alarm, canFreeEnoughSpace has already selected the events. Otherwise, select all events
+	// that are old enough.
 	if p.position == nil {
 		p.position = &position{
 			cursor:    events.NewCursor(phase.Prefix, 0),
@@ -591,7 +594,7 @@ func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	}
 }
 
-// describeCause describes an event by its reason, reporter, and namespace, omitting empty fields.
+// describeCause describes an event by its namespace and, if they are set, its reason and reporter.
 func describeCause(event kubernetes.Event) string {
 	cause := fmt.Sprintf("in namespace %.50q", event.Namespace)
 	if event.Component != "" {

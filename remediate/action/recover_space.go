@@ -188,8 +188,8 @@ func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
 	return 0
 }
 
-// explainIfStillFull returns an error if a recovery has not freed enough space. The error describes what
-// is filling the database and what to do next.
+// explainIfStillFull returns an error if a database is still full after a recovery has defragmented it. The error
+// describes what is filling the database and what to do next.
 func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext) error {
 	quota := c.Observation.LowestQuota()
 	if c.Policy.Action != config.ActionRecoverSpace || quota == 0 || !isAnyFull(c) {
@@ -295,7 +295,7 @@ func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 func pruneCommand(policy config.Policy, prefix string) string {
 	const command = "etcd_remediator run recover_space --prune-events"
 
-	// The prefix may be omitted if it is the default and the policy does not override the default.
+	// The prefix may be omitted if it is the default and the policy has no prune_events settings to override it.
 	if policy.PruneEvents == nil && prefix == config.Default[config.PruneEvents]().Prefix {
 		return command
 	}

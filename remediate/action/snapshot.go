@@ -53,7 +53,8 @@ func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Ph
 	return []remediate.Phase{{Action: remediate.StepSnapshot, Description: description}, prune}
 }
 
-// snapshotSteps returns the step that writes a snapshot. It needs only one responding member.
+// snapshotSteps returns the step that writes a snapshot, or no step if an existing snapshot satisfies
+// require_snapshot. Only a rescue snapshot may be taken without quorum.
 func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
 	if c.IsRescue() {
 		return rescueSteps(ctx, c)
@@ -251,8 +252,9 @@ func renameDurably(from, to string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// deleteOldSnapshots deletes the oldest snapshots from earlier runs so that only snapshot.keep remain. If the
-// cluster seems to have lost data, it deletes nothing, because the old snapshots may be the only good copies.
+// deleteOldSnapshots deletes the oldest snapshots from earlier runs so that only snapshot.keep remain. It deletes
+// nothing if snapshot.keep is 0 or if the cluster seems to have lost data, in which case the old snapshots may be
+// the only good copies.
 func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 	older := olderSnapshots(c, s.File)
 

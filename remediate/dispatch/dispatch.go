@@ -2,7 +2,7 @@
 
 // Package dispatch starts runs. A run for an alert is retried until the alert is handled, while a manual
 // run is started once, immediately. Only one run at a time changes a given cluster, and only a limited
-// number of clusters are changed concurrently.
+// number of clusters are in maintenance at the same time.
 package dispatch
 
 import (
@@ -71,7 +71,7 @@ type Options struct {
 	Lock func(ctx context.Context, cluster string) (Lock, error)
 	// MaxConcurrentClusters is the maximum number of clusters that may be in maintenance at the same time.
 	MaxConcurrentClusters int
-	// OnRunFinished is called for each run that has reached an outcome.
+	// OnRunFinished is called for each run that has reached an outcome, except for manual dry runs.
 	OnRunFinished func(*remediate.Run)
 	Log           *slog.Logger
 }
@@ -138,7 +138,7 @@ func New(o Options) *Dispatcher {
 }
 
 // Configure replaces the configuration. If a cluster was removed or has a new client, its runs stop after
-// their current step. All other runs continue with the configuration they started with. Refused alerts
+// their current step. All other runs continue with the configuration they started with. Pending alerts
 // whose policy has changed are retried immediately.
 func (d *Dispatcher) Configure(c Config) {
 	defer d.Wake()
@@ -627,7 +627,7 @@ func (d *Dispatcher) Queued() (waiting int) {
 	return waiting
 }
 
-// Progress describes how far a run's current step has gotten. It returns "" if the progress is unknown.
+// Progress describes what a run is doing or waiting for. It returns "" if the progress is unknown.
 func (d *Dispatcher) Progress(id string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -73,7 +73,8 @@ func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *r
 }
 
 // waitForCluster reserves the cluster within this process. It polls so that it notices when the run is no
-// longer wanted. It returns remediate.ErrQueued if the cluster is still busy after queueTimeout.
+// longer wanted. It returns remediate.ErrQueued if it has no reservation after queueTimeout or when ctx
+// is canceled.
 func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContext) error {
 	start := time.Now()
 	for {

@@ -21,7 +21,7 @@ type Request struct {
 	Action  string `json:"action"`
 	Cluster string `json:"cluster"`
 	// Policy is the name of the policy to use. It defaults to the first policy that has the requested
-	// action and allows the cluster.
+	// action, allows the cluster, and is not rescue-only. If there is none, the action's defaults apply.
 	Policy string `json:"policy,omitempty"`
 	// DryRun requests a dry run, which is not stored.
 	DryRun         bool `json:"plan,omitempty"`
@@ -42,7 +42,7 @@ var (
 	ErrStopping    = errors.New("the remediator is shutting down")
 )
 
-// UsageError reports a request that the configuration does not allow.
+// UsageError reports a request that is malformed or that the configuration does not allow.
 type UsageError string
 
 func (e UsageError) Error() string { return string(e) }

@@ -34,7 +34,7 @@ const (
 // Filter decides which keys may be deleted.
 type Filter struct {
 	Prefix       string
-	AcceptOpaque bool // values that are encrypted at rest count as events
+	AcceptOpaque bool // values that are encrypted at rest count as events if Prefix is known to hold only events
 
 	// Cutoff is the time since which an event must be unchanged to be deleted. If it is zero, age does not
 	// matter.

@@ -81,12 +81,14 @@ type Cursor struct {
 	sharedPrefixLen int      // length of the prefix that the keys in a span share
 }
 
-// NewCursor returns a cursor that reads at the given revision. A revision of 0 means the newest revision.
+// NewCursor returns a cursor that reads at the given revision. If revision is 0, each page is read at the
+// newest revision.
 func NewCursor(prefix string, revision int64) Cursor {
 	return Cursor{prefix: prefix, revision: revision, next: []byte(prefix), limit: firstPageKeys}
 }
 
-// CursorsOutside returns two cursors, for the keys that sort before and after the prefix's key range.
+// CursorsOutside returns two cursors, for the keys that sort before and after the prefix's key range. Keys that
+// start with the byte 0xff are not read.
 func CursorsOutside(prefix string, revision int64) []Cursor {
 	span := etcd.PrefixSpan(prefix)
 	return []Cursor{

@@ -86,8 +86,8 @@ func (s *Survey) SizeWithout(classes ...Class) int64 {
 }
 
 // Oldest selects just enough of the oldest deletable events to shrink the database to targetSize bytes, but no
-// more than maxKeys events. It also returns the estimated size after the deletion, which exceeds targetSize if
-// too few events could be selected.
+// more than maxKeys events (approximately, if the survey holds only a sample). It also returns the estimated size
+// after the deletion, which exceeds targetSize if too few events could be selected.
 func (s *Survey) Oldest(targetSize, maxKeys int64) (selection Selection, sizeAfter int64) {
 	estimate := s.estimator()
 	sizeWithoutFirst := func(n int) int64 {

@@ -276,7 +276,7 @@ func acceptIssuesFlags(numbers []string) string {
 }
 
 // checkStability refuses until this process has observed the same leader, term, members, and versions for
-// stable_for and every member has been running for at least that long.
+// stable_for and every member has been running for at least that long. For outages, see checkStableLeader.
 func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	required := c.Policy.StableFor
@@ -334,8 +334,8 @@ func checkStableLeader(c *remediate.RunContext) error {
 	return nil
 }
 
-// checkNotDefragmenting refuses while any member is or might be undergoing defragmentation, including by
-// another tool.
+// checkNotDefragmenting refuses while any member may be defragmenting, even if another tool started the
+// defragmentation.
 func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Observation.Members {
 		if !m.Defragmenting() {

@@ -38,9 +38,9 @@ func checkState(_ context.Context, c *remediate.RunContext, _ *remediate.Step) e
 	return nil
 }
 
-// checkElection allows only the elected replica to start alert-triggered runs. Once a run has taken a step, it
-// is protected by its lock instead. etcd grants no leases during a NOSPACE alarm, so any replica may act
-// during the alarm if none has been elected or the elected replica is idle.
+// checkElection allows only the elected replica to start alert-triggered runs. It does not apply to dry runs,
+// approved runs, or runs that have already taken a step. etcd grants no leases during a NOSPACE alarm, so any
+// replica may act during the alarm if none has been elected or the elected replica is idle.
 func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	byOperator := c.Run.Manual() || c.Run.Trigger.By != ""
 	dryRun := c.Run.Mode == config.ModePlan
@@ -110,7 +110,8 @@ func checkBreaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step)
 	return nil
 }
 
-// checkCooldown refuses until the policy's cooldown has passed since the last run that changed the cluster.
+// checkCooldown refuses until the policy's cooldown has passed since the last run that changed the cluster. A
+// manual run may ignore the cooldown.
 func checkCooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	runs := c.Ledger.RunTimes(c.ClusterName, c.Policy.BudgetKey(), time.Time{})
 	if len(runs) == 0 || ignoresCooldown(c.Run) {

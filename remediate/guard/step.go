@@ -25,7 +25,7 @@ import (
 const minVoters = 3
 
 // checkVoterCount refuses to interrupt a member or transfer leadership in a cluster with fewer than three
-// voters, which would be unavailable during the step.
+// voters, which would be unavailable during the step, unless allow_small_cluster is set.
 func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Observation.Voters()); n < minVoters && !c.Policy.AllowSmallCluster {
 		return remediate.Refuse(
@@ -232,8 +232,8 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 	}
 }
 
-// checkEncryption refuses a plan if every value on the first page of events is encrypted at rest. The check
-// only serves to fail early; the step that deletes events examines every value.
+// checkEncryption refuses a plan if every value on the first page of events is encrypted at rest and the policy
+// does not accept such values. The check only serves to fail early; the step that deletes events examines every value.
 func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, ok := c.Observation.MemberForReads()
 	if !s.Tentative || !ok {

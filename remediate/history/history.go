@@ -28,9 +28,9 @@ const (
 type Options struct {
 	// Cluster is the key under which the samples are stored.
 	Cluster string
-	// Observe observes the cluster once and returns within a few seconds. After a gap in the observations,
-	// extra includes etcd.Processes because the members' start times show whether the cluster may have
-	// been restored.
+	// Observe observes the cluster once and returns within a few seconds. After an election or a gap in the
+	// observations, extra includes etcd.WithProcessInfo because the members' start times show whether the
+	// cluster may have been restored.
 	Observe func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation
 	// Interval is the time between observations. The default is 5 seconds.
 	Interval time.Duration

@@ -86,13 +86,13 @@ type Router struct {
 	Clusters     []string // names of the clusters in use
 	Policies     []config.Policy
 
-	// RequireClusterLabel requires alerts to carry ClusterLabel even if only one cluster is in use. It is set when
-	// more clusters may be added.
+	// RequireClusterLabel requires alerts to carry ClusterLabel even if only one cluster is in use. It is
+	// set if cluster_files may add more clusters or if InvalidClusters is not empty.
 	RequireClusterLabel bool
 	// InvalidClusters lists the clusters that are configured but cannot be used.
 	InvalidClusters []string
-	// RemovedClusterDeadlines maps each removed cluster to the end of its grace period, during which its alerts are
-	// silently ignored.
+	// RemovedClusterDeadlines maps each removed cluster to the end of its grace period, during which its
+	// alerts are silently ignored.
 	RemovedClusterDeadlines map[string]time.Time
 }
 

@@ -41,7 +41,7 @@ type clusters struct {
 type cluster struct {
 	name      string
 	labels    map[string]string
-	configErr error    // set if the cluster's file is invalid or its credentials are missing
+	configErr error    // set if the cluster's file is invalid, its credentials are missing, or opening it failed
 	monitor   *monitor // nil if the cluster has never had a valid configuration
 }
 

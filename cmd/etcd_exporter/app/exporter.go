@@ -150,8 +150,8 @@ func newServer(o Options) *server {
 	return s
 }
 
-// load reads the configuration. An invalid cluster is an error only if no other clusters are configured
-// and none can be added through cluster_files. Otherwise, the valid clusters are still monitored.
+// load reads the configuration. An invalid cluster file does not cause an error. Neither do missing
+// credentials or a backup store that cannot be opened, unless there is only one cluster and no cluster_files.
 func (s *server) load() (*config.Config, error) {
 	var cfg *config.Config
 	var err error

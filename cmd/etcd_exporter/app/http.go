@@ -22,7 +22,8 @@ import (
 	"github.com/etcdops/etcdops/collector"
 )
 
-// minTimeout is the shortest useful scrape timeout. Anything shorter would expire before etcd could respond.
+// minTimeout is the shortest timeout that a scrape can request. Anything shorter would expire before etcd could
+// respond.
 const minTimeout = 50 * time.Millisecond
 
 // timeoutHeader is the header in which Prometheus sends the timeout of each scrape.

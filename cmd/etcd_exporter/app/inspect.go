@@ -25,7 +25,7 @@ const (
 	// collectInterval is how often an inspection checks whether the collectors have finished.
 	collectInterval = 50 * time.Millisecond
 
-	// starvedReason explains why results are unknown when etcd.Observation.Starved is set.
+	// starvedReason explains why results are unknown when etcd.Observation.CPUStarved is set.
 	starvedReason = "requests timed out while this process was waiting for a CPU"
 )
 
@@ -38,7 +38,7 @@ type inspection struct {
 	noCollectors bool // whether all collectors are disabled
 	checksClocks bool // whether the clock collector is enabled
 	counts       []collector.KeyCount
-	sizes        *sizeEstimate // nil if the keyspace collector is disabled
+	sizes        *sizeEstimate // nil if the keyspace collector is disabled or has no prefixes
 	stores       []storeResult
 }
 
@@ -53,7 +53,7 @@ type sizeEstimate struct {
 type storeResult struct {
 	backup.StoreStatus
 	config backup.Config
-	done   bool // whether the store was listed and verified in time
+	done   bool // whether the check finished in time, successfully or not
 }
 
 // inspect examines a cluster and returns within timeout. It returns an error only if the configuration is
@@ -120,8 +120,9 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	return in, nil
 }
 
-// inspectionCollectors returns the collectors that an inspection runs. It omits the hash and writers
-// collectors, which would take minutes, and the backup collector, because checkStore does that work.
+// inspectionCollectors returns the collectors that an inspection runs. Only clock and keyspace can be disabled.
+// The hash and writers collectors would take too long, checkStore replaces the backup collector, and the
+// observation already has the health and compaction data.
 func inspectionCollectors(enabled []string) []string {
 	names := []string{"status", "members", "alarms", "tls"}
 	for _, optional := range []string{"clock", "keyspace"} {

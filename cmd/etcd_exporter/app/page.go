@@ -39,7 +39,7 @@ const (
 type scrapedCluster struct {
 	Name        string
 	Labels      map[string]string
-	ConfigErr   error              // set if the cluster's file is invalid or its credentials are missing
+	ConfigErr   error              // see cluster.configErr
 	LastResults *collector.Results // nil before the first scrape
 }
 

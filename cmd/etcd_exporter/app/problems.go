@@ -35,8 +35,8 @@ func (l Level) String() string { return [...]string{"ok", "unknown", "warning", 
 // MarshalText encodes the level as its name.
 func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
-// Diagnosis describes a problem with a cluster and what to do about it. Its name and severity match those of
-// the alert for the same problem.
+// Diagnosis describes a problem with a cluster and what to do about it. Alert names the alert for the same
+// problem.
 type Diagnosis struct {
 	Level    Level
 	Alert    string
@@ -56,7 +56,7 @@ const (
 	quotaWarning     = 0.75
 	quotaCritical    = 0.9
 	maxClockSkew     = time.Second
-	overdueIntervals = 2 // a backup is stale after this many intervals
+	overdueIntervals = 2 // a backup or restore drill is stale after this many intervals
 
 	// A certificate is reported once the time until it expires is less than both a fixed duration and a
 	// fraction of its lifetime. The fraction keeps short-lived certificates from being reported constantly.
@@ -183,7 +183,7 @@ func (ds *diagnoses) checkQuorum(r *collector.Results) {
 	}
 }
 
-// checkAgreement checks that all endpoints report the same cluster ID, members, and leader.
+// checkAgreement checks that all responding voters report the same cluster ID, members, and leader.
 func (ds *diagnoses) checkAgreement(r *collector.Results) {
 	for _, subject := range []string{etcd.ViewClusterID, etcd.ViewMembership, etcd.ViewLeader} {
 		distinct := map[string]bool{}

@@ -16,7 +16,7 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace"
 )
 
-// maxListedGroups is the maximum number of key groups in the JSON output of status and report.
+// maxListedGroups limits the key counts per prefix and the resources per backup store in the JSON output.
 const maxListedGroups = 10
 
 // status is the output of the status command. docs/exporter.md describes its fields.

@@ -24,7 +24,7 @@ type Target struct {
 }
 
 // find returns the selected clusters and a description of where their endpoints came from. It returns an
-// error if no cluster matches or if the number of matches exceeds limit.
+// error if no cluster matches, a matching cluster is invalid, or the number of matches exceeds limit.
 func (t Target) find(limit int) (found []config.Cluster, source string, err error) {
 	var cfg *config.Config
 	if t.ConfigFile != "" {

@@ -63,7 +63,8 @@ func (r *report) checkStore(exporters []*process, store string) {
 }
 
 // checkStoreFiles reports unreadable, invalid, and unverifiable files on one node. isBroken is true if a
-// check failed, and isReading is true if the exporter has not finished reading the store.
+// check failed, and isReading is true if the exporter has not finished reading the store or verification is
+// disabled.
 func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading bool) {
 	const advice = "find the file in the exporter's log, and look up the reason in docs/backups.md"
 

@@ -61,7 +61,7 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	}
 
 	switch {
-	case len(onNodes) == 0: // there are only fleet shards
+	case len(onNodes) == 0: // no exporter serves a single cluster
 	case o.NativeMetricsOnly:
 		r.add(notMonitored, "cluster", "per-member alarms, keys, backups, certificates, clocks, and disks",
 			"set exporter.metricsOnly=false")
@@ -347,7 +347,7 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 	}
 }
 
-// checkFleetCluster checks one of a shard's clusters through /probe. isValid tells whether the cluster's
+// checkFleetCluster checks one of a shard's clusters through /probe. isValid indicates whether the cluster's
 // configuration is valid.
 func (r *report) checkFleetCluster(ctx context.Context, shard *process, name string, isValid bool) {
 	if !isValid {

@@ -37,7 +37,8 @@ type Options struct {
 const retryInterval = 3 * time.Second
 
 // Check repeats all checks until none is failing or pending, or until o.Wait has elapsed, and then prints
-// the latest results. passed is true if no check failed. An error means that no results could be printed.
+// the latest results. passed is true if no check failed and Check was not interrupted. An error means that
+// no results could be printed.
 func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err error) {
 	exporters, err := exporterClient(o.CredentialsDir)
 	if err != nil {

@@ -104,7 +104,7 @@ func (r *report) checkPolicies(p *process) {
 // restart, the remediator may not receive a heartbeat until Alertmanager's repeat_interval has elapsed.
 func (r *report) checkHeartbeat(p *process) {
 	const advice = "check that EtcdRemediationHeartbeat is firing and that Alertmanager routes it to the remediator; " +
-		"with prometheus-operator, Alertmanager must select the AlertmanagerConfig without adding a namespace matcher"
+		"with prometheus-operator, also check that the Alertmanager object selects the AlertmanagerConfig"
 
 	lastHeartbeat := p.first(remediator.HeartbeatTimestamp).value
 	started := p.first(processStartTime).value

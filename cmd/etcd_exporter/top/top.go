@@ -35,9 +35,9 @@ type watcher interface {
 	Summary(maxRows int) writes.Summary
 }
 
-// Run watches the cluster until opts.For has elapsed or ctx is canceled, and then prints the result. It
-// returns an error if the watch cannot be started, is denied by etcd, or is disconnected when opts.For
-// elapses.
+// Run watches the cluster until opts.Duration has elapsed, 1 GiB has been received, or ctx is canceled, and then
+// prints the result. It returns an error if the watch cannot be started, is denied by etcd, or ends while no
+// member is being watched.
 func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
 	w, err := writes.Watch(ctx, cluster, opts.Prefix, opts.Duration)
 	if err != nil {

@@ -92,8 +92,8 @@ func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) e
 	return w.Flush()
 }
 
-// changedBuckets returns the sorted names of the buckets whose size differs between older and buckets. It
-// skips the key bucket. If older is nil, the result is every other bucket that occupies at least one page.
+// changedBuckets returns the sorted names in buckets whose size differs from the size in older. It skips the
+// key bucket. If older is nil, the result is all remaining buckets that occupy at least one page.
 func changedBuckets(buckets, older map[string]backup.Bucket) []string {
 	names := slices.Sorted(maps.Keys(buckets))
 	return slices.DeleteFunc(names, func(name string) bool {

@@ -82,7 +82,7 @@ func (e *engine) routes(local bool) *http.ServeMux {
 	}
 	post := func(path string, handle func(*http.Request) (any, error)) {
 		mux.Handle("POST "+path, protect(true, func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a dry run may take longer than writeTimeout
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a dry run may exceed writeTimeout
 			value, err := handle(r)
 			respond(w, value, err)
 		}))

@@ -64,7 +64,7 @@ func (e *engine) withAuthorization(admin bool, next http.HandlerFunc) http.Handl
 }
 
 // authorize returns 0 if a request is allowed, and otherwise an HTTP status code and a reason. Admin
-// requests need the admin token and a content type that an HTML form cannot send.
+// requests need the admin token, if one is configured, and a content type that an HTML form cannot send.
 func (e *engine) authorize(r *http.Request, admin bool) (status int, reason string) {
 	if status, reason := e.checkToken(r, admin); status != 0 {
 		return status, reason
@@ -141,7 +141,7 @@ func (e *engine) caller(r *http.Request) string {
 	return display.Sanitize(identity(r, user, cfg)+" from "+host, maxCallerLength)
 }
 
-// identity describes the most specific credential in the request. It ignores user if user is empty.
+// identity describes the most specific credential in the request. user is empty if the username is unknown.
 func identity(r *http.Request, user string, cfg *config.Remediation) string {
 	switch {
 	case r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
@@ -155,8 +155,8 @@ func identity(r *http.Request, user string, cfg *config.Remediation) string {
 	}
 }
 
-// checkServe returns an error if serve would have nothing to do, or if unauthenticated callers could
-// trigger runs.
+// checkServe returns an error if serve has no policies or its web settings are invalid or unsafe. Without
+// authentication or --web.allow-unauthenticated, serve may listen only on loopback and not in enforce mode.
 func checkServe(o Options, cfg *config.Config) error {
 	if len(cfg.Remediation.Policies) == 0 {
 		return fmt.Errorf("%s: remediation.policies is empty, so no alert could start a run", o.ConfigFile)

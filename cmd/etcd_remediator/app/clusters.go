@@ -364,7 +364,7 @@ func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name st
 	return name, false, err
 }
 
-// lock acquires the etcd lock that keeps other processes from starting runs on the named cluster. It
+// lock acquires the etcd lock that keeps other processes from changing the named cluster. It
 // returns nil, nil if the run may proceed without a lock. It implements dispatch.Options.Lock.
 func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	election := e.config.Load().Remediation.Election

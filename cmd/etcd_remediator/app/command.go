@@ -32,8 +32,8 @@ import (
 const (
 	ExitDone    = 0 // the command succeeded, or there was nothing to do
 	ExitFailed  = 1 // the command failed
-	ExitUsage   = 2 // the flags or the configuration are invalid
-	ExitRefused = 3 // a guard refused the run
+	ExitUsage   = 2 // the flags, configuration, or request are invalid, or the operator did not confirm
+	ExitRefused = 3 // a guard refused the run, or another process is using the state file
 )
 
 const (
@@ -52,7 +52,7 @@ type Command struct {
 	// ConfigFile is the path to the configuration file. If it is empty, the cluster is discovered from the
 	// Etcd field, the environment, and well-known files on this host.
 	ConfigFile string
-	// Etcd holds the values of the --etcd.* flags.
+	// Etcd holds the values of the --etcd.* and --backup.path flags.
 	Etcd config.Cluster
 	// ApproveRunID is the ID of the run to approve. It is empty for plan and run.
 	ApproveRunID string
@@ -108,8 +108,8 @@ func errorExitStatus(err error) int {
 }
 
 // run sends the command to the API and returns the finished run. It returns a dry run instead if the
-// command is plan, or if the dry run that precedes the confirmation prompt is refused or has nothing to
-// do.
+// command is plan, or if the dry run that precedes the confirmation prompt fails, is refused, or has
+// nothing to do.
 func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	cfg, source, err := c.load()
 	if err != nil {
@@ -135,7 +135,7 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 		if err != nil {
 			return nil, err
 		}
-		if c.ConfirmedPlan == nil { // the run is refused or has nothing to do
+		if c.ConfirmedPlan == nil { // there is nothing to run
 			return planned, nil
 		}
 	}
@@ -204,7 +204,7 @@ func (c Command) load() (cfg *config.Config, source string, err error) {
 }
 
 // confirm shows the plan and its risks and asks a single yes-or-no question. It returns the dry run and
-// the request to send. The request's Confirmed field is nil if there is nothing to run.
+// the request to send. The request's ConfirmedPlan field is nil if there is nothing to run.
 func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispatch.Request, error) {
 	request := c.Request
 	run, err := api.dryRun(ctx, request)

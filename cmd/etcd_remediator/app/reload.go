@@ -31,7 +31,7 @@ func Check(file string) (*config.Config, error) {
 }
 
 // load loads and validates the configuration. An error in one cluster's settings is reported in
-// Config.Failed instead of being returned, unless no other cluster is configured.
+// Config.FailedClusters instead of being returned, unless it is the only cluster and cluster_files is not set.
 func load(file string, loader *config.Loader) (*config.Config, error) {
 	cfg, err := loader.Load()
 	if err != nil {
@@ -255,7 +255,7 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 	return r
 }
 
-// startGracePeriods fills r.Leaving with the time at which each removed cluster's grace period ends. It
+// startGracePeriods records in r when each removed cluster's grace period ends. It
 // carries over the grace periods in previous that have not yet expired.
 func startGracePeriods(r, previous *webhook.Router) {
 	now := time.Now()

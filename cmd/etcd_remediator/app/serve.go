@@ -48,7 +48,7 @@ const (
 	shutdownTimeout = 5 * time.Second
 )
 
-// usageError marks an error in the flags or the configuration.
+// usageError marks an error that results in ExitUsage, such as an invalid flag or configuration.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
@@ -64,7 +64,7 @@ func IsUsageError(err error) bool {
 type engine struct {
 	Options
 
-	// runCtx is canceled on SIGTERM, which stops runs after their current step. watchCtx outlives runCtx
+	// runCtx is canceled at shutdown, which stops runs after their current step. watchCtx outlives runCtx
 	// because the clusters must be observed until those steps have finished.
 	runCtx   context.Context //nolint:containedctx // HTTP handlers start runs that outlive the request
 	watchCtx context.Context //nolint:containedctx // a reload starts watching new clusters

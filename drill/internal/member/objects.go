@@ -44,7 +44,7 @@ type UnreadableObjects struct {
 
 // Reasons that kube-apiserver may fail to return an object.
 const (
-	ReasonEncryption   = "encryption_key"     // the encryption configuration lacks the key
+	ReasonEncryption   = "encryption_key"     // an encrypted value is unreadable, usually because its key is missing
 	ReasonNoDefinition = "no_definition"      // a custom resource has no CustomResourceDefinition
 	ReasonUnknownAPI   = "unknown_api"        // kube-apiserver does not serve the resource or version
 	ReasonUndecodable  = "undecodable"        // any other error

@@ -95,8 +95,8 @@ func removeServiceAddresses(service *unstructured.Unstructured) {
 	}
 }
 
-// removePodPlacement removes what the scheduler, admission controllers, and `kubectl debug` added to a
-// pod.
+// removePodPlacement removes the node that the scheduler assigned to a pod, as well as the fields that
+// could cause a recreated pod to be rejected.
 func removePodPlacement(pod *unstructured.Unstructured) {
 	if !setByClient(pod, "f:nodeName") {
 		remove(pod, "spec", "nodeName")

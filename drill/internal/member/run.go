@@ -31,8 +31,8 @@ type FailedError struct{ error }
 // FailedErrorf formats a message like fmt.Errorf and returns it as a FailedError.
 func FailedErrorf(format string, args ...any) error { return &FailedError{fmt.Errorf(format, args...)} }
 
-// ErrTimeout is the context's cancellation cause when --timeout expires. A timeout counts as a failed
-// drill, whereas any other cancellation means that the drill could not run.
+// ErrTimeout is the context's cancellation cause when --timeout expires. A timeout after the child has
+// started counts as a failed drill. Any other cancellation means that the drill could not run.
 var ErrTimeout = errors.New("exceeded --timeout")
 
 var (
@@ -44,7 +44,7 @@ var (
 
 // Run restores a snapshot in a child process whose working directory is dir. The child keeps lock open
 // until it exits. Run calls onStage at the start of each stage and returns after the child has exited. The
-// error is a FailedError if the snapshot cannot be restored.
+// error is a FailedError if the snapshot cannot be restored or the restore times out.
 func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func(Stage)) (Result, error) {
 	cmd, err := childCommand(ctx, dir, lock, r)
 	if err != nil {
@@ -136,7 +136,7 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	}
 }
 
-// wasKilled reports whether a process was terminated by an external signal. The kernel sends SIGKILL when
+// wasKilled reports whether a process was terminated by SIGKILL or SIGTERM. The kernel sends SIGKILL when
 // it runs out of memory, and systemd sends SIGTERM to all of a service's processes when stopping it.
 func wasKilled(exit error) bool {
 	if exit == nil {

@@ -82,6 +82,7 @@ func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time
 }
 
 // Unlock releases the lock. If etcd does not respond, the lock is released when its lease expires.
+// IsHeld must not be used afterward.
 func (l *Lock) Unlock() {
 	l.stop()
 	l.renewing.Wait()

@@ -6,8 +6,8 @@
 // The API rules out requests that are never safe. A defragmentation must name its member, the CORRUPT
 // alarm cannot be disarmed, and a key is deleted only if it has not changed since it was read.
 //
-// Requests are not retried. If a response is lost, the member may or may not have executed the request,
-// and the caller has to check whether it took effect.
+// Except for elections and locks, a request is not retried if its response is lost. The member may or may not
+// have executed the request, and the caller has to check whether it took effect.
 package mutate
 
 import (
@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// shortTimeout applies to all requests except Defragment and Snapshot.
+	// shortTimeout applies to all requests except those for Defragment, Snapshot, elections, and locks.
 	shortTimeout = 10 * time.Second
 	// tryWriteTTL is the TTL of TryWrite's lease in seconds. It matters only if the lease cannot be revoked.
 	tryWriteTTL = 10
