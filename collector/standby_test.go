@@ -10,8 +10,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// TestJobsEndWithTheDuty verifies that an expensive collector's jobs run only while this exporter is active.
-func TestJobsEndWithTheDuty(t *testing.T) {
+// TestJobsStopOnStandby verifies that an expensive collector's jobs run only while this exporter is active.
+func TestJobsStopOnStandby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		running := 0
 		startJob := func(d Deps) UpdateFunc {

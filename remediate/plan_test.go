@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestOutsideThePlan checks that the runner refuses steps that the plan does not allow.
-func TestOutsideThePlan(t *testing.T) {
+// TestUnplannedStepsAreRefused checks that the runner refuses steps that the plan does not allow.
+func TestUnplannedStepsAreRefused(t *testing.T) {
 	defrag := Phase{Action: StepDefrag, Members: []string{"1"}}
 	prune := Phase{Action: StepPrune, MaxKeys: 10}
 
@@ -35,8 +35,8 @@ func TestOutsideThePlan(t *testing.T) {
 	}
 }
 
-// TestLostTurn checks that a run stops if it loses its reservation, for example while the cluster settles.
-func TestLostTurn(t *testing.T) {
+// TestLostReservation checks that a run stops if it loses its reservation, for example while the cluster settles.
+func TestLostReservation(t *testing.T) {
 	f := newFixture("1", "2")
 	f.apply = func() { f.reservationErr = &Blocked{Guard: "election", Reason: "lost"} }
 

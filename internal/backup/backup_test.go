@@ -287,8 +287,8 @@ func TestChange(t *testing.T) {
 	}
 }
 
-// TestPlainCopy checks that a copied database file is invalid but still has its contents reported.
-func TestPlainCopy(t *testing.T) {
+// TestCopiedDatabaseFile checks that a copied database file is invalid but still has its contents reported.
+func TestCopiedDatabaseFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	good := etcdSnapshot(t)
 	database := good[:len(good)-sha256.Size]
@@ -400,9 +400,9 @@ func TestInvalid(t *testing.T) {
 	}
 }
 
-// TestGrowing checks that the previous backup is reported while a file is being written, and that the file
+// TestFileBeingWritten checks that the previous backup is reported while a file is being written, and that the file
 // is verified once it is complete.
-func TestGrowing(t *testing.T) {
+func TestFileBeingWritten(t *testing.T) {
 	f := newFixture(t, Config{})
 	good := etcdSnapshot(t)
 	f.write("old.db", good, time.Hour)
@@ -450,8 +450,8 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// TestOtherNames covers k3s, RKE2, Bitnami, and Talos, whose snapshot names do not end in .db.
-func TestOtherNames(t *testing.T) {
+// TestNamesWithoutDBSuffix covers k3s, RKE2, Bitnami, and Talos, whose snapshot names do not end in .db.
+func TestNamesWithoutDBSuffix(t *testing.T) {
 	good := etcdSnapshot(t)
 	files := map[string][]byte{
 		"etcd-snapshot-node1-1796043200": good,
@@ -481,8 +481,8 @@ func TestOtherNames(t *testing.T) {
 	}
 }
 
-// TestOddEntries checks that unusual directory entries are reported and do not hide a valid backup.
-func TestOddEntries(t *testing.T) {
+// TestUnusualDirectoryEntries checks that unusual directory entries are reported and do not hide a valid backup.
+func TestUnusualDirectoryEntries(t *testing.T) {
 	f := newFixture(t, Config{})
 	good := etcdSnapshot(t)
 	f.write("good.db", good, time.Hour)
@@ -545,9 +545,9 @@ func TestLinks(t *testing.T) {
 	f.refreshAndExpect("a.db", "a.db", "")
 }
 
-// TestKinds checks that a backup whose name does not match *.db is found even if many other
+// TestDetectionAmongOtherFiles checks that a backup whose name does not match *.db is found even if many other
 // files are newer, and that a damaged backup in the same series is not overlooked.
-func TestKinds(t *testing.T) {
+func TestDetectionAmongOtherFiles(t *testing.T) {
 	f := newFixture(t, Config{})
 	for i := range 3 * maxOlderSniffed {
 		f.write(fmt.Sprintf("job-%x.log", i), []byte("text"), time.Minute)
@@ -562,8 +562,8 @@ func TestKinds(t *testing.T) {
 	}
 }
 
-// TestPlaces checks which files are found for various combinations of path and pattern.
-func TestPlaces(t *testing.T) {
+// TestPathsAndPatterns checks which files are found for various combinations of path and pattern.
+func TestPathsAndPatterns(t *testing.T) {
 	good := etcdSnapshot(t)
 	tests := map[string]struct {
 		cfg    Config
@@ -657,8 +657,8 @@ func TestTimeZone(t *testing.T) {
 	}
 }
 
-// TestPassingFailure checks that a temporarily unreadable file is not marked invalid and is read again later.
-func TestPassingFailure(t *testing.T) {
+// TestTransientReadFailure checks that a temporarily unreadable file is not marked invalid and is read again later.
+func TestTransientReadFailure(t *testing.T) {
 	f := newFixture(t, Config{})
 	f.write("a.db", etcdSnapshot(t), time.Hour)
 

@@ -171,8 +171,8 @@ func TestComparison(t *testing.T) {
 	}
 }
 
-// TestOtherClusterHidesNothing checks that newer snapshots from another cluster do not hide a valid snapshot.
-func TestOtherClusterHidesNothing(t *testing.T) {
+// TestForeignSnapshotsDoNotHideValidOne checks that newer snapshots from another cluster do not hide a valid snapshot.
+func TestForeignSnapshotsDoNotHideValidOne(t *testing.T) {
 	f := newFixture(t, Config{Interval: 6 * time.Hour})
 	f.observe(observation{member: original, revision: 200})
 
@@ -206,9 +206,9 @@ func TestContentsOfOtherCluster(t *testing.T) {
 	}
 }
 
-// TestRestoreKeepsContradictions checks that a bad backup is still reported after a restore, which is
+// TestBadBackupIsReportedAfterRestore checks that a bad backup is still reported after a restore, which is
 // when an operator is most likely to pick it.
-func TestRestoreKeepsContradictions(t *testing.T) {
+func TestBadBackupIsReportedAfterRestore(t *testing.T) {
 	for reason, source := range map[string]etcd.Member{ReasonOtherCluster: moved, ReasonOutdated: original} {
 		f := newFixture(t, Config{Interval: time.Hour})
 		f.observe(observation{ago: 5 * time.Hour, member: original, revision: 200})

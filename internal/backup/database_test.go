@@ -23,9 +23,9 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// TestEveryBit flips each bit in the header and first two elements of every page except the meta pages.
+// TestBitFlips flips each bit in the header and first two elements of every page except the meta pages.
 // After each flip, either the contents must be unchanged or the file must be reported as damaged.
-func TestEveryBit(t *testing.T) {
+func TestBitFlips(t *testing.T) {
 	var records []record
 	for revision := range uint64(200) {
 		records = append(records, record{revision: revision + 2, key: fmt.Sprint("/app/", revision), version: 1})
@@ -60,9 +60,9 @@ func TestEveryBit(t *testing.T) {
 	}
 }
 
-// TestCycle checks that a branch page that refers to itself is detected. bbolt would recurse until the
+// TestPageCycle checks that a branch page that refers to itself is detected. bbolt would recurse until the
 // process crashed.
-func TestCycle(t *testing.T) {
+func TestPageCycle(t *testing.T) {
 	file := etcdSnapshot(t)
 	const firstChildOffset = headerSize + 8 // the child page ID follows the key's offset and size
 

@@ -147,7 +147,7 @@ func (sim *simulation) sleepUntilNext(t testing.TB, e *Estimator) {
 }
 
 // stepWall moves the wall clock reading of t without changing its monotonic reading, which t must have.
-// Package time always moves both, so stepWall has to rely on the memory layout of time.Time. TestStepWall
+// Package time always moves both, so stepWall has to rely on the memory layout of time.Time. TestWallClockStep
 // detects a change in that layout.
 func stepWall(t time.Time, by time.Duration) time.Time {
 	type layout struct {
@@ -161,7 +161,7 @@ func stepWall(t time.Time, by time.Duration) time.Time {
 	return moved
 }
 
-func TestStepWall(t *testing.T) {
+func TestWallClockStep(t *testing.T) {
 	t.Parallel()
 
 	now := time.Now()

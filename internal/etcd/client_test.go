@@ -171,7 +171,7 @@ func startPausableProxy(t *testing.T, server *fakeServer) *pausableProxy {
 
 // After a timeout, a connection is replaced only if it was fully established and has received no data since
 // the request was sent.
-func TestSlowConnectionStays(t *testing.T) {
+func TestSlowConnectionIsKept(t *testing.T) {
 	proxy := startPausableProxy(t, startFake(t, nil))
 	client := newTestClient(t, config.Cluster{}, proxy.url)
 
@@ -254,7 +254,7 @@ func clusterWithMetrics(t *testing.T, server *fakeServer, text string) (*Cluster
 
 // Only /metrics can distinguish a defragmentation from a slow disk. Without /metrics, a stalled member is
 // assumed to be defragmenting.
-func TestDefragmentingNeedsEvidence(t *testing.T) {
+func TestDefragmentationDetection(t *testing.T) {
 	const (
 		inFlight = "process_start_time_seconds 1\netcd_disk_defrag_inflight 1\n"
 		idle     = "process_start_time_seconds 1\netcd_disk_defrag_inflight 0\n"
@@ -388,7 +388,7 @@ func TestBalancedClient(t *testing.T) {
 }
 
 // Requests that fail because the caller canceled the observation are neither counted nor logged.
-func TestCanceledObservationIsNoFailure(t *testing.T) {
+func TestCancellationIsNotCountedAsFailure(t *testing.T) {
 	server := startFake(t, nil)
 	entered := make(chan struct{}, 10)
 	server.hook = func(ctx context.Context, _ string) error {
@@ -433,7 +433,7 @@ func TestUnknownCodes(t *testing.T) {
 }
 
 // Close stops all goroutines, whether an endpoint is up, refusing connections, or unresponsive.
-func TestCloseLeavesNothingBehind(t *testing.T) {
+func TestCloseStopsGoroutines(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	server := startFake(t, ca.serverConfig(t, time.Now().Add(time.Hour), ca))
 	hung := startTCPServer(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })

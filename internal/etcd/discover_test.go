@@ -181,7 +181,7 @@ func TestLocality(t *testing.T) {
 
 // Discovery adds endpoints for new client URLs, keeps the clients of unchanged URLs, and removes endpoints
 // that are no longer advertised.
-func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
+func TestDiscoverAddsAndRemovesEndpoints(t *testing.T) {
 	var log bytes.Buffer
 	c := newLoggingCluster(t, &log, config.Cluster{Discover: true}, "http://10.0.0.1:2379")
 	list := func(urls ...string) *MemberList {

@@ -28,7 +28,7 @@ func send(ctx context.Context, c *Cluster, url string, member uint64) error {
 
 // A request for a specific member is not sent if a different member responds or if a load balancer
 // alternates between members.
-func TestSendNeedsTheMember(t *testing.T) {
+func TestSendVerifiesMember(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
 	c := newTestCluster(t, config.Cluster{}, url)
@@ -110,7 +110,7 @@ func TestSendOnce(t *testing.T) {
 
 // Send does not reconnect after it has confirmed the member, because a new connection could reach a
 // different member.
-func TestSendStaysWithTheMember(t *testing.T) {
+func TestSendDoesNotReconnect(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
 	c := newTestCluster(t, config.Cluster{}, url)

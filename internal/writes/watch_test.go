@@ -279,9 +279,9 @@ func TestManyKeys(t *testing.T) {
 	})
 }
 
-// TestBehind verifies that a note is added if changes arrive late, unless the watch has a prefix. In that
+// TestLaggingWatch verifies that a note is added if changes arrive late, unless the watch has a prefix. In that
 // case, the missing revisions may belong to other keys.
-func TestBehind(t *testing.T) {
+func TestLaggingWatch(t *testing.T) {
 	for prefix, wantNote := range map[string]bool{"": true, "/registry/": false} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newFakeCluster()

@@ -82,9 +82,9 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 	})
 }
 
-// TestRecoverInVain checks that events are kept if deleting them cannot clear the alarm and that no step is
-// repeated until keys are deleted.
-func TestRecoverInVain(t *testing.T) {
+// TestRecoverWhenPruningCannotHelp checks that events are kept if deleting them cannot clear the alarm and that no
+// step is repeated until keys are deleted.
+func TestRecoverWhenPruningCannotHelp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster().withSmallQuota()
 		for i := range keysToFill {

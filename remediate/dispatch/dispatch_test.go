@@ -289,8 +289,8 @@ func TestRetryAfter(t *testing.T) {
 	})
 }
 
-// TestSixHours checks that retries stop six hours after an alert's last notification.
-func TestSixHours(t *testing.T) {
+// TestRetriesExpire checks that retries stop six hours after an alert's last notification.
+func TestRetriesExpire(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
 		f.fireAlert(t, "a", "1")
@@ -304,8 +304,8 @@ func TestSixHours(t *testing.T) {
 	})
 }
 
-// TestFailureEndsIt checks that a run that fails after changing something is not retried.
-func TestFailureEndsIt(t *testing.T) {
+// TestNoRetryAfterChanges checks that a run that fails after changing something is not retried.
+func TestNoRetryAfterChanges(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepErr = errors.New("broken")
 		f.fireAlert(t, "a", "1")

@@ -104,9 +104,9 @@ func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 	})
 }
 
-// TestRescueWaitsForNobody checks that a rescue does not wait for other runs and is repeated only when
+// TestRescueDoesNotWait checks that a rescue does not wait for other runs and is repeated only when
 // there is new data.
-func TestRescueWaitsForNobody(t *testing.T) {
+func TestRescueDoesNotWait(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.stepDuration = time.Hour
 		f.startManually(t, Request{Action: config.ActionDefrag, Cluster: "a"})
@@ -131,8 +131,8 @@ func TestRescueWaitsForNobody(t *testing.T) {
 	})
 }
 
-// TestWaitingBlocksNobody checks that a run in a wait step does not hold up other runs on any cluster.
-func TestWaitingBlocksNobody(t *testing.T) {
+// TestWaitingRunDoesNotBlockOthers checks that a run in a wait step does not hold up other runs on any cluster.
+func TestWaitingRunDoesNotBlockOthers(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.startManually(t, Request{
 			Action:    config.ActionCompact,
@@ -147,9 +147,9 @@ func TestWaitingBlocksNobody(t *testing.T) {
 	})
 }
 
-// TestReopen checks that a new alarm starts a run without a new notification as long as the alert is
+// TestNewAlarmStartsRun checks that a new alarm starts a run without a new notification as long as the alert is
 // firing.
-func TestReopen(t *testing.T) {
+func TestNewAlarmStartsRun(t *testing.T) {
 	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
 		f.raiseNoSpace(t, "a")
 		f.wantOutcomesAfter(t, time.Minute, remediate.Succeeded)

@@ -184,8 +184,8 @@ func (f *fixture) refusal(ctx context.Context, guard string) (reason string, aft
 	return v.Reason, v.RetryAfter
 }
 
-// TestAllow checks that every guard allows every kind of change in a healthy cluster.
-func TestAllow(t *testing.T) {
+// TestHealthyClusterIsAllowed checks that every guard allows every kind of change in a healthy cluster.
+func TestHealthyClusterIsAllowed(t *testing.T) {
 	kinds := []string{
 		remediate.StepDefrag,
 		remediate.StepMoveLeader,
@@ -213,8 +213,8 @@ func TestAllow(t *testing.T) {
 	}
 }
 
-// TestIncomplete checks that guards refuse when the information that they need is missing.
-func TestIncomplete(t *testing.T) {
+// TestMissingInformation checks that guards refuse when the information that they need is missing.
+func TestMissingInformation(t *testing.T) {
 	clusterGuards := strings.Fields("members corrupt agreement health lag version voters stable defragmenting clock " +
 		"disk quota max_pause")
 

@@ -113,9 +113,9 @@ func TestNoSample(t *testing.T) {
 	}
 }
 
-// TestDropped checks that samples are dropped from memory and from the store after a possible restore or a
+// TestSamplesAreDropped checks that samples are dropped from memory and from the store after a possible restore or a
 // clock jump.
-func TestDropped(t *testing.T) {
+func TestSamplesAreDropped(t *testing.T) {
 	noQuorum := func(f *fixture) {
 		f.stopMember(1)
 		f.stopMember(2)
@@ -273,8 +273,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestThin checks that thinning keeps a week of samples small and makes revisions look at most 2% younger.
-func TestThin(t *testing.T) {
+// TestSampleThinning checks that thinning keeps a week of samples small and makes revisions look at most 2% younger.
+func TestSampleThinning(t *testing.T) {
 	const (
 		day         = 24 * time.Hour
 		sampleCount = int64(8 * day / defaultInterval) // one day more than maxAge
@@ -309,9 +309,9 @@ func TestThin(t *testing.T) {
 	}
 }
 
-// TestNeverTooYoung checks that a revision is never reported for a time before it was written, even if
+// TestRevisionIsNeverReportedEarly checks that a revision is never reported for a time before it was written, even if
 // members lag and observations are irregular.
-func TestNeverTooYoung(t *testing.T) {
+func TestRevisionIsNeverReportedEarly(t *testing.T) {
 	for seed := range uint64(5) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		f := newFixture(t)

@@ -222,9 +222,9 @@ func TestExpectLeader(t *testing.T) {
 	}
 }
 
-// TestMaintain checks that a member may stay unresponsive for up to 30 seconds after its maintenance ends
+// TestMaintenanceGracePeriod checks that a member may stay unresponsive for up to 30 seconds after its maintenance ends
 // and that maintenance does not hide other changes.
-func TestMaintain(t *testing.T) {
+func TestMaintenanceGracePeriod(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		f := newFixture(t)
 		f.observation.Members = f.observation.Members[:members]

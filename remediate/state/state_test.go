@@ -123,9 +123,9 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestSetBack checks that a cooldown restarts when the wall clock is set back instead of lasting until the
+// TestClockSetBack checks that a cooldown restarts when the wall clock is set back instead of lasting until the
 // clock catches up.
-func TestSetBack(t *testing.T) {
+func TestClockSetBack(t *testing.T) {
 	s := open(t, t.TempDir())
 	putRun(t, s, time.Now().Add(365*24*time.Hour), remediate.Succeeded, 50)
 	before := time.Now()
@@ -188,8 +188,8 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestMeta checks that the pause and the samples survive a restart.
-func TestMeta(t *testing.T) {
+// TestPauseAndSamplesPersist checks that the pause and the samples survive a restart.
+func TestPauseAndSamplesPersist(t *testing.T) {
 	created := time.Now()
 	s := open(t, t.TempDir())
 	sample := history.Sample{At: time.Now().Round(0), Revision: 7}

@@ -84,8 +84,8 @@ func validFacts() *Facts {
 	}
 }
 
-// TestBroken checks that BrokenPromises reports exactly the promises that were broken.
-func TestBroken(t *testing.T) {
+// TestBrokenPromises checks that BrokenPromises reports exactly the promises that were broken.
+func TestBrokenPromises(t *testing.T) {
 	run := func(f *Facts) *remediate.Run { return f.Runs[0][0] }
 
 	// faultInOutage turns the run into a recovery from NOSPACE and starts the fault before the first

@@ -144,8 +144,8 @@ func TestShardsDivideClusters(t *testing.T) {
 	}
 }
 
-// TestKeyCountsTakeTurns checks that with --limit.key-counts=1, no two clusters are counted at once.
-func TestKeyCountsTakeTurns(t *testing.T) {
+// TestKeyCountConcurrencyLimit checks that with --limit.key-counts=1, no two clusters are counted at once.
+func TestKeyCountConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	must(t, f.lab.Load(t.Context(), lab.LoadOptions{Events: 5000, Namespaces: 50}))

@@ -109,10 +109,10 @@ func TestSecureByDefault(t *testing.T) {
 	}
 }
 
-// TestNodeIsWatched checks that the exporter reports its node's disk, the API server's certificate, and
+// TestNodeIsMonitored checks that the exporter reports its node's disk, the API server's certificate, and
 // backups that only their owner can read. It runs once with the defaults and once with a dedicated
 // client certificate and explicit endpoints.
-func TestNodeIsWatched(t *testing.T) {
+func TestNodeIsMonitored(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
 	for _, set := range []string{
 		"",

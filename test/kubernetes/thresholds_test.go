@@ -208,7 +208,7 @@ func TestChartRulesDisabled(t *testing.T) {
 	expectSameRules(t, got, want)
 }
 
-func TestChartRulesRefuse(t *testing.T) {
+func TestChartRulesRejectInvalidValues(t *testing.T) {
 	for set, want := range map[string]string{
 		"alerts.thresholds.floodkeys=1":              "there is no threshold floodkeys; the thresholds are apiserverFailuresCritical, ",
 		"alerts.thresholds.diskReserveMaxBytes=1Gi":  `diskReserveMaxBytes is "1Gi": expected a number without a sign or unit, such as 1000000000`,

@@ -262,8 +262,8 @@ func TestOtherEndpoints(t *testing.T) {
 	s.awaitRun("tenant-kept", remediate.Succeeded)
 }
 
-// TestTwoNames checks that a cluster configured under two names is defragmented only once.
-func TestTwoNames(t *testing.T) {
+// TestClusterWithTwoNames checks that a cluster configured under two names is defragmented only once.
+func TestClusterWithTwoNames(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
 	c.fragment()

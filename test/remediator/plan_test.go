@@ -94,9 +94,9 @@ func TestApprovalLimitsRun(t *testing.T) {
 	})
 }
 
-// TestWrittenLimits checks that a limit in the policy also applies under NOSPACE. The refusal names the
+// TestExplicitLimitsUnderNoSpace checks that a limit in the policy also applies under NOSPACE. The refusal names the
 // limit, and a manual run can override the limit with a flag while the server is running.
-func TestWrittenLimits(t *testing.T) {
+func TestExplicitLimitsUnderNoSpace(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		field string

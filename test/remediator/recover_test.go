@@ -282,8 +282,8 @@ func TestNoQuorum(t *testing.T) {
 	}
 }
 
-// TestOutageOnlyWarns checks that clock skew, mixed versions, and max_pause do not stop a recovery.
-func TestOutageOnlyWarns(t *testing.T) {
+// TestGuardsOnlyWarnDuringOutage checks that clock skew, mixed versions, and max_pause do not stop a recovery.
+func TestGuardsOnlyWarnDuringOutage(t *testing.T) {
 	t.Parallel()
 	members := map[int]lab.MemberOptions{0: {ClockSkew: time.Minute}, 1: {Version: "3.5.35"}}
 	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, QuotaBytes: quota, Member: members},
@@ -297,9 +297,9 @@ func TestOutageOnlyWarns(t *testing.T) {
 	c.awaitRecovery()
 }
 
-// TestCannotHelp fills the database with custom resources. The run must name the resource and delete
+// TestRecoveryNeedsOperator fills the database with custom resources. The run must name the resource and delete
 // nothing, and the server must finish the recovery on its own once the operator has made room.
-func TestCannotHelp(t *testing.T) {
+func TestRecoveryNeedsOperator(t *testing.T) {
 	t.Parallel()
 	deleteReports := func(c *cluster) { // no write follows, so the delete remains the newest revision
 		_, err := c.client().Delete(c.t.Context(), reportsPrefix, clientv3.WithPrefix())

@@ -197,9 +197,9 @@ func TestLongDefragKeepsLease(t *testing.T) {
 	c.awaitRecovery()
 }
 
-// TestTwoActors starts two replicas under NOSPACE, when they cannot hold an election. Together they must
+// TestTwoReplicasUnderNoSpace starts two replicas under NOSPACE, when they cannot hold an election. Together they must
 // not delete more events than a single replica would.
-func TestTwoActors(t *testing.T) {
+func TestTwoReplicasUnderNoSpace(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
 	c.fillWithEvents("/registry/", 10)

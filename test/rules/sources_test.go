@@ -17,9 +17,9 @@ const (
 	secondPod = `job="etcd_cluster",cluster="prod",instance="second"`
 )
 
-// TestOneAlert checks that each of three faults fires exactly one alert, even when several sources report
+// TestOneAlertPerFault checks that each of three faults fires exactly one alert, even when several sources report
 // the fault.
-func TestOneAlert(t *testing.T) {
+func TestOneAlertPerFault(t *testing.T) {
 	c := cluster{id: "a", down: 1, full: true, flood: true}
 	withoutIDs := cluster{down: 1, full: true, flood: true}
 

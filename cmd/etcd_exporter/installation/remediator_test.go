@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// TestLongSilence covers missing heartbeats and scrapes, which would take too long to test end to end.
-func TestLongSilence(t *testing.T) {
+// TestMissingHeartbeatsAndScrapes covers missing heartbeats and scrapes, which would take too long to test end to end.
+func TestMissingHeartbeatsAndScrapes(t *testing.T) {
 	const heartbeat = "etcdops_remediation_heartbeat_timestamp_seconds"
 
 	now := time.Unix(10000, 0)

@@ -18,8 +18,8 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// TestCeiling checks that --mode limits the mode of every policy.
-func TestCeiling(t *testing.T) {
+// TestModeLimitsPolicies checks that --mode limits the mode of every policy.
+func TestModeLimitsPolicies(t *testing.T) {
 	tests := []struct {
 		limit string
 		mode  string
@@ -40,8 +40,8 @@ func TestCeiling(t *testing.T) {
 	}
 }
 
-// TestCallers checks which combinations of settings require every caller to authenticate.
-func TestCallers(t *testing.T) {
+// TestAuthenticationRequired checks which combinations of settings require every caller to authenticate.
+func TestAuthenticationRequired(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		file := filepath.Join(dir, name)

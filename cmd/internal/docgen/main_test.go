@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestFresh fails if a committed page differs from what docgen generates.
-func TestFresh(t *testing.T) {
+// TestPagesAreUpToDate fails if a committed page differs from what docgen generates.
+func TestPagesAreUpToDate(t *testing.T) {
 	pages, err := render("../../../internal/config")
 	if err != nil {
 		t.Fatal(err)

@@ -150,9 +150,9 @@ func TestAlarms(t *testing.T) {
 	}
 }
 
-// TestChoice checks which of a store's snapshots the drill restores and how it reports each kind of
+// TestSnapshotSelection checks which of a store's snapshots the drill restores and how it reports each kind of
 // failure.
-func TestChoice(t *testing.T) {
+func TestSnapshotSelection(t *testing.T) {
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
 	drilltest.Must(t, err)
 	corrupted := bytes.Clone(good)

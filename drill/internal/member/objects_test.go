@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestStored checks that each key counts toward the resource under which kube-apiserver serves it.
-func TestStored(t *testing.T) {
+// TestStoredObjectCounts checks that each key counts toward the resource under which kube-apiserver serves it.
+func TestStoredObjectCounts(t *testing.T) {
 	m := &member{keyCounts: map[string]int64{}, isCustom: map[string]bool{}}
 	for _, key := range []string{
 		"/registry/apiextensions.k8s.io/customresourcedefinitions/services.example.com",

@@ -64,8 +64,8 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// TestForeign checks that a drill removes only directories created by the same user's drills.
-func TestForeign(t *testing.T) {
+// TestForeignDirectoriesAreKept checks that a drill removes only directories created by the same user's drills.
+func TestForeignDirectoriesAreKept(t *testing.T) {
 	parent := t.TempDir()
 	outside := t.TempDir()
 	path := func(name string) string { return filepath.Join(parent, name) }

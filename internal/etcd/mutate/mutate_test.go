@@ -30,7 +30,7 @@ func TestElectionRejectsPrefix(t *testing.T) {
 
 // A leader that cannot renew its lease steps down once two-thirds of the TTL has passed since it sent the
 // last successful renewal.
-func TestHoldsEndsBeforeTheLease(t *testing.T) {
+func TestLeaderStepsDownBeforeLeaseExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, err := offlineClient(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
 		if err != nil {
