@@ -1424,7 +1424,7 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
-            description: "The exporter clock differs from the clocks of all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
+            description: "The exporter clock differs from the clocks of all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. The backup ages that the exporter reports may be wrong."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "etcd monitoring is degraded."
           expr: |

@@ -162,7 +162,7 @@ function(config) [
       summary: 'etcd monitoring is degraded.',
       description: (
         'The exporter clock differs from the clocks of all members of cluster %(clusterName)s by at least {{ $value | humanizeDuration }}. '
-        + 'Backup ages and certificate expiry times may be wrong.'
+        + 'The backup ages that the exporter reports may be wrong.'
       ) % config,
     },
   },

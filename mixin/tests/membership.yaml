@@ -136,7 +136,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'dev', reason: 'clock'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: The exporter clock differs from the clocks of all members of cluster dev by at least 5s. Backup ages and certificate expiry times may be wrong.
+              description: The exporter clock differs from the clocks of all members of cluster dev by at least 5s. The backup ages that the exporter reports may be wrong.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: certificates

@@ -2,8 +2,8 @@
 
 //go:build slow && linux
 
-// Package acceptance runs the commands of the documentation on three real Kubernetes nodes, with
-// the released images and chart. Run it with make acceptance.
+// Package acceptance runs the documented commands on three real Kubernetes nodes, using release
+// builds of the images and the chart. Run it with make acceptance.
 package acceptance
 
 import (
