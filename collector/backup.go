@@ -63,9 +63,9 @@ var (
 	)
 	backupMatchesCluster = gauge(
 		"backup_matches_cluster",
-		"Whether the newest snapshot passed the check. The check label is identity (it was taken from this "+
-			"cluster) or age (its data was less than one backup interval old when the file was written). Absent "+
-			"if the result is unknown.",
+		"Whether the newest snapshot matches the cluster. For check=\"identity\", 1 means that the snapshot was "+
+			"taken from this cluster. For check=\"age\", 1 means that its data was less than one backup "+
+			"interval old when the file was written. Absent if the result is unknown.",
 		"store", "check",
 	)
 	backupVerifiedTimestamp = gauge(

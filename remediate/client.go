@@ -27,28 +27,28 @@ func NewClusterClient(cluster *etcd.Cluster) ClusterClient {
 	return &clusterClient{Client: mutate.New(cluster), cluster: cluster}
 }
 
-func (l *clusterClient) Observe(ctx context.Context) *etcd.Observation {
+func (c *clusterClient) Observe(ctx context.Context) *etcd.Observation {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 
-	return l.cluster.Observe(ctx, etcd.WithProcessInfo|etcd.FailFast)
+	return c.cluster.Observe(ctx, etcd.WithProcessInfo|etcd.FailFast)
 }
 
-func (l *clusterClient) Compacted(ctx context.Context, m etcd.MemberState) (int64, error) {
-	l.cluster.ForgetCompaction() // the cached revision may be out of date
-	return l.cluster.CompactRevision(ctx, m.URL, m.Status)
+func (c *clusterClient) Compacted(ctx context.Context, m etcd.MemberState) (int64, error) {
+	c.cluster.ForgetCompaction() // the cached revision may be out of date
+	return c.cluster.CompactRevision(ctx, m.URL, m.Status)
 }
 
-func (l *clusterClient) Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
-	client := l.cluster.Client(url)
+func (c *clusterClient) Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
+	client := c.cluster.Client(url)
 	if client == nil {
 		return etcd.RangeResponse{}, fmt.Errorf("%s is no longer an endpoint", url)
 	}
 	return client.Range(ctx, q)
 }
 
-func (l *clusterClient) MayDefragment(ctx context.Context, url string) error {
-	client := l.cluster.Client(url)
+func (c *clusterClient) CheckDefragmentPermission(ctx context.Context, url string) error {
+	client := c.cluster.Client(url)
 	if client == nil {
 		return nil
 	}

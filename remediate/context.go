@@ -112,8 +112,8 @@ type ClusterClient interface {
 	// Range reads keys from the member at url.
 	Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error)
 
-	// MayDefragment returns etcd.ErrPermissionDenied if the etcd user lacks the root role.
-	MayDefragment(ctx context.Context, url string) error
+	// CheckDefragmentPermission returns etcd.ErrPermissionDenied if the etcd user lacks the root role.
+	CheckDefragmentPermission(ctx context.Context, url string) error
 	// Defragment defragments a member, which serves no requests in the meantime. Canceling ctx does not
 	// stop the defragmentation.
 	Defragment(ctx context.Context, url string, member uint64) error

@@ -208,7 +208,9 @@ func (f *fakeCluster) Compacted(context.Context, etcd.MemberState) (int64, error
 	return f.compacted, nil
 }
 
-func (f *fakeCluster) MayDefragment(context.Context, string) error { return f.fail["may_defragment"] }
+func (f *fakeCluster) CheckDefragmentPermission(context.Context, string) error {
+	return f.fail["may_defragment"]
+}
 
 func (f *fakeCluster) Defragment(ctx context.Context, url string, _ uint64) error {
 	if err := f.call("defragment %s", url); err != nil {

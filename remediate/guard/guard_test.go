@@ -82,7 +82,7 @@ func (f *fixture) elect(leader string) {
 // rootCluster is a cluster whose etcd user has the root role.
 type rootCluster struct{ remediate.ClusterClient }
 
-func (rootCluster) MayDefragment(context.Context, string) error { return nil }
+func (rootCluster) CheckDefragmentPermission(context.Context, string) error { return nil }
 
 func newFixture() *fixture {
 	f := &fixture{stableSince: noon.Add(-time.Hour)}

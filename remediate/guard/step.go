@@ -45,7 +45,7 @@ func checkPermission(ctx context.Context, c *remediate.RunContext, _ *remediate.
 		return nil
 	}
 
-	if err := c.Client.MayDefragment(ctx, m.URL); err != nil {
+	if err := c.Client.CheckDefragmentPermission(ctx, m.URL); err != nil {
 		return remediate.Refuse("the etcd user needs the root role (etcdctl user grant-role USER root): %v", err)
 	}
 	return nil

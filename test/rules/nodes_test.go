@@ -131,8 +131,8 @@ func (n *nodes) scraped() samples {
 	return all
 }
 
-// simulate returns the series for three nodes. Each minute starts with healthy nodes, which change then
-// modifies.
+// simulate returns the series for three nodes. For each minute, it starts with healthy nodes and calls change
+// to modify them.
 func simulate(minutes int, change func(minute int, n *nodes)) series {
 	values := map[string][]string{}
 	for minute := range minutes + 1 {

@@ -145,8 +145,8 @@ func wasKilled(exit error) bool {
 	return exit.Error() == "signal: killed" || exit.Error() == "signal: terminated"
 }
 
-// exitReason extracts the reason that etcd or kube-apiserver exited from its log. It returns only the
-// message and the error because other log fields may contain keys.
+// exitReason searches the log of etcd or kube-apiserver for the reason that the process exited. It returns
+// only the message and the error because other log fields may contain etcd keys.
 func exitReason(stderr string) string {
 	var reason string
 	for line := range strings.Lines(stderr) {
