@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,7 +25,6 @@ func request(ctx context.Context, method, url string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set("Authorization", "Bearer "+token) // only the remediator checks the token
 
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
@@ -166,52 +166,38 @@ func (p *Program) Query(ctx context.Context, query string) ([]Sample, error) {
 	return response.Data.Result, err
 }
 
-// Run is a remediation run, as reported by the remediator's API.
-type Run struct {
-	ID         string    `json:"id"`
-	Policy     string    `json:"policy"`
-	Action     string    `json:"action"`
-	Outcome    string    `json:"outcome"` // empty while the run is in progress
-	Reason     string    `json:"reason"`
-	AcceptedAt time.Time `json:"accepted_at"`
-	FinishedAt time.Time `json:"finished_at"`
-	Guards     []Guard   `json:"guards"`
-	Steps      []Step    `json:"steps"`
-}
+// Entry is a line in the remediator's log that reports a finished run or step.
+type Entry struct {
+	Time    time.Time `json:"time"`
+	Message string    `json:"msg"`
+	Action  string    `json:"action"`
 
-// Guard is one guard's verdict on a run.
-type Guard struct {
-	Guard   string `json:"guard"`
-	Verdict string `json:"verdict"`
+	// These fields describe a run.
+	Outcome string `json:"outcome"`
+	Check   string `json:"check"` // the check that refused the run
 	Reason  string `json:"reason"`
+
+	// These fields describe a step.
+	Step        string `json:"step"`
+	Member      string `json:"member"`
+	BeforeBytes int64  `json:"before_bytes"`
+	AfterBytes  int64  `json:"after_bytes"`
+	Keys        int64  `json:"keys"`
 }
 
-// Step is a step of a run.
-type Step struct {
-	Action      string    `json:"action"`
-	URL         string    `json:"url"`
-	Member      string    `json:"member"`
-	StartedAt   time.Time `json:"started_at"`
-	FinishedAt  time.Time `json:"finished_at"`
-	BeforeBytes int64     `json:"before_bytes"`
-	AfterBytes  int64     `json:"after_bytes"`
-	Keys        int64     `json:"keys"`
-	Error       string    `json:"error"`
-}
+// Runs returns the runs that the remediator has finished, oldest first. The remediator does not log a
+// run that only repeats the previous one.
+func (s *Stack) Runs() []Entry { return s.entries("run finished") }
 
-// RefusedBy returns the names of the guards that did not allow the run.
-func (r Run) RefusedBy() []string {
-	var names []string
-	for _, g := range r.Guards {
-		if g.Verdict != "allow" {
-			names = append(names, g.Guard)
+// Steps returns the steps that the remediator has finished, oldest first.
+func (s *Stack) Steps() []Entry { return s.entries("step finished") }
+
+func (s *Stack) entries(message string) (found []Entry) {
+	for line := range strings.Lines(s.Remediator.Log()) {
+		var e Entry
+		if json.Unmarshal([]byte(line), &e) == nil && e.Message == message { // the last line may be incomplete
+			found = append(found, e)
 		}
 	}
-	return names
-}
-
-// Runs returns the remediator's runs, newest first.
-func (s *Stack) Runs(ctx context.Context) (runs []Run, err error) {
-	err = get(ctx, s.Remediator.URL+"/api/v1/runs", &runs)
-	return runs, err
+	return found
 }

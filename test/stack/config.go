@@ -21,13 +21,10 @@ import (
 // token authenticates Alertmanager to the remediator.
 const token = "the-token-of-this-stack"
 
-// Triggers lists the alerts that deploy/alertmanager.yml sends to the remediator, regardless of severity.
-var Triggers = []string{
-	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood", "EtcdQuorumLost",
-}
+// Triggers lists the names of the alerts that deploy/alertmanager.yml sends to the remediator.
+var Triggers = []string{"EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood", "EtcdQuotaLow"}
 
-// testConfig is appended to the lab's configuration file. It contains the policies from the documentation,
-// with shorter durations.
+// testConfig is appended to the lab's configuration file. Its actions have short waits and low thresholds.
 const testConfig = `    discover: true
     keyspaces:
       - {prefix: /registry/, interval: 1s, max_groups: 50}
@@ -37,32 +34,12 @@ const testConfig = `    discover: true
 remediation:
   state_dir: "{dir}/state"
   bearer_token_file: "{dir}/token"
-  policies:
-    - name: reclaim
-      matchers: ['alertname="EtcdFragmented"']
-      action: defrag
-      defrag: {min_reclaimable: 1MiB, settle: 1s}
-      <<: &fast {clusters: [lab], stable_for: 2s, cooldown: 0s, max_runs_per_day: 100, accept_unknown_disk: true}
-    - name: flood
-      matchers: ['alertname="EtcdKeysFlood"', 'group="events"']
-      action: prune_events
-      require_snapshot: 24h
-      prune_events: {min_keys: 1000, older_than: 5s, keys_per_second: 2000}
-      <<: *fast
-    - name: full
-      matchers: ['alertname="EtcdAlarmNoSpace"']
-      action: recover_space
-      require_snapshot: "off"
-      <<: *fast
-    - name: backup
-      matchers: ['alertname="EtcdBackupStale"', 'store="local"', 'reason!="restore_drill"']
-      action: snapshot
-      snapshot: {store: local, keep: 3}
-      <<: *fast
-    - name: rescue
-      matchers: ['alertname="EtcdQuorumLost"']
-      clusters: [lab]
-      action: snapshot
+  stable_for: 2s
+  actions:
+    rescue: {}
+    recover_space: {}
+    prune_events: {cooldown: 0s, older_than: 5s}
+    defrag: {cooldown: 0s, min_reclaimable: 1MiB, settle: 1s}
 `
 
 // configure writes the configuration for the exporter and the remediator. Both use a copy of the client
@@ -98,10 +75,10 @@ func (s *Stack) configure(context.Context) error {
 	return errors.Join(s.write("token", token+"\n"), s.write("etcdops.yml", text))
 }
 
-// shippedConfig returns the policies from the kubeadm overlay, adapted to the lab. The result replaces
+// shippedConfig returns the actions from the packaged configuration file. The result replaces
 // testConfig if Options.Shipped is set.
 func (s *Stack) shippedConfig() (string, error) {
-	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", "kubernetes", "overlays", "kubeadm", "etcdops.yml"))
+	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", "systemd", "etcd_remediator.yml"))
 	if err != nil {
 		return "", err
 	}
@@ -109,10 +86,13 @@ func (s *Stack) shippedConfig() (string, error) {
 	const head = `remediation:
   state_dir: "{dir}/state"
   bearer_token_file: "{dir}/token"
-  policies:
+  actions:
 `
-	_, policies, _ := strings.Cut(string(text), "  policies:\n")
-	return head + strings.ReplaceAll(policies, "[prod]", "[lab]"), nil
+	_, actions, found := strings.Cut(string(text), "  actions:\n")
+	if !found {
+		return "", errors.New("the packaged configuration file has no actions")
+	}
+	return head + actions, nil
 }
 
 // UseClient replaces the client certificate that the exporter and the remediator use.
@@ -151,12 +131,19 @@ func (s *Stack) StopExporter() error { return s.Exporter.Stop() }
 
 func (p *Program) address() string { return strings.TrimPrefix(p.URL, "http://") }
 
-func (s *Stack) startRemediator(ctx context.Context) (err error) {
+// StartRemediator starts the remediator. After a restart, it listens on the same address as before.
+func (s *Stack) StartRemediator(ctx context.Context) (err error) {
+	address := "127.0.0.1:0"
+	if s.Remediator != nil {
+		address = s.Remediator.address()
+	}
+
 	s.options.Log("starting etcd_remediator")
 	s.Remediator, err = StartProgram(ctx, filepath.Join(s.options.Programs, "etcd_remediator"), "serve",
 		"--config.file="+s.path("etcdops.yml"),
-		"--web.listen-address=127.0.0.1:0",
+		"--web.listen-address="+address,
 		"--mode="+s.options.Mode,
+		"--log.format=json",
 	)
 	return err
 }
@@ -176,7 +163,7 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.writeAlertmanagerConfig(s.Remediator.URL); err != nil {
+	if err := s.writeAlertmanagerConfig(); err != nil {
 		return err
 	}
 
@@ -190,10 +177,10 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 	return err
 }
 
-// writeAlertmanagerConfig adapts deploy/alertmanager.yml to the stack, with webhook as the remediator's URL.
-func (s *Stack) writeAlertmanagerConfig(webhook string) error {
+// writeAlertmanagerConfig adapts deploy/alertmanager.yml to the stack.
+func (s *Stack) writeAlertmanagerConfig() error {
 	addresses := []string{
-		"http://127.0.0.1:10380", webhook,
+		"http://127.0.0.1:10380", s.Remediator.URL,
 		"http://127.0.0.1:9099", s.Receiver.server.URL,
 		"/etc/alertmanager/etcd_remediator.token", s.path("token"),
 	}
@@ -206,18 +193,7 @@ func (s *Stack) writeAlertmanagerConfig(webhook string) error {
 		"group_wait: 10s", "group_wait: 100ms",
 		"group_interval: 5m", "group_interval: 1s",
 		"group_interval: 1m", "group_interval: 1s",
-		"group_interval: 10s", "group_interval: 1s",
-		"repeat_interval: 10m", "repeat_interval: "+s.options.RepeatInterval.String(),
 	)...)
-}
-
-// RouteWebhook changes the URL to which Alertmanager sends the alerts in Triggers.
-func (s *Stack) RouteWebhook(ctx context.Context, to string) error {
-	if err := s.writeAlertmanagerConfig(to); err != nil {
-		return err
-	}
-	_, err := request(ctx, "POST", s.Alertmanager.URL+"/-/reload")
-	return err
 }
 
 func (s *Stack) startPrometheus(ctx context.Context) error {
@@ -226,9 +202,7 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 		return err
 	}
 
-	overrides := map[string]string{"triggerRepeatSeconds": fmt.Sprintf("%.0f", s.options.RepeatInterval.Seconds())}
-	maps.Copy(overrides, s.options.MixinConfig)
-	if err := s.writeRules(ctx, overrides); err != nil {
+	if err := s.writeRules(ctx); err != nil {
 		return err
 	}
 	if err := ScaleRuleFiles(s.path("alerts"), s.options.Scale); err != nil {
@@ -265,11 +239,11 @@ func (s *Stack) reloadPrometheus(ctx context.Context) error {
 
 // writeRules renders the alerting rules. Rendering takes several seconds, so writeRules copies the
 // shipped rules instead if all settings have their default values.
-func (s *Stack) writeRules(ctx context.Context, overrides map[string]string) error {
-	if len(s.options.MixinConfig) == 0 && s.options.RepeatInterval == ShippedRepeat {
+func (s *Stack) writeRules(ctx context.Context) error {
+	if len(s.options.MixinConfig) == 0 {
 		return os.CopyFS(s.path("alerts"), os.DirFS(filepath.Join(s.options.Root, "alerts")))
 	}
-	return Render(ctx, s.options.Root, s.dir, overrides)
+	return Render(ctx, s.options.Root, s.dir, s.options.MixinConfig)
 }
 
 func (s *Stack) writePrometheusConfig(ownAddress string) error {

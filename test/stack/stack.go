@@ -33,9 +33,6 @@ const (
 	stopTimeout  = time.Minute
 )
 
-// ShippedRepeat is the repeat_interval of the remediator's route in deploy/alertmanager.yml.
-const ShippedRepeat = 10 * time.Minute
-
 // Options describes a stack. Only Root is required.
 type Options struct {
 	Root           string            // root directory of the repository
@@ -44,12 +41,11 @@ type Options struct {
 	Scale          float64           // factor by which the durations in the alerting rules are divided
 	MixinConfig    map[string]string // overrides for mixin/config.libsonnet, as Jsonnet expressions
 	ScrapeInterval time.Duration     // scrape and evaluation interval; defaults to 1s
-	RepeatInterval time.Duration     // repeat_interval of the remediator's route; defaults to 10s
 	Mode           string            // the remediator's --mode; defaults to enforce
 	Log            func(format string, args ...any)
 
-	// Shipped keeps the scrape and route intervals from deploy/ and uses the policies from the
-	// kubeadm overlay. Do not combine it with Scale, ScrapeInterval, or RepeatInterval.
+	// Shipped keeps the scrape and route intervals from deploy/ and uses the actions from the
+	// packaged configuration file. Do not combine it with Scale or ScrapeInterval.
 	Shipped bool
 	// Config, if set, edits the configuration file that the exporter and the remediator share.
 	Config func(string) string
@@ -60,7 +56,6 @@ type Options struct {
 func (o Options) withDefaults() Options {
 	if o.Shipped {
 		o.ScrapeInterval = 30 * time.Second
-		o.RepeatInterval = ShippedRepeat
 	}
 
 	o.Programs = cmp.Or(o.Programs, filepath.Join(o.Root, "bin"))
@@ -69,7 +64,6 @@ func (o Options) withDefaults() Options {
 	o.Scale = cmp.Or(o.Scale, 1)
 	o.Mode = cmp.Or(o.Mode, "enforce")
 	o.ScrapeInterval = cmp.Or(o.ScrapeInterval, time.Second)
-	o.RepeatInterval = cmp.Or(o.RepeatInterval, 10*time.Second)
 	if o.Log == nil {
 		o.Log = func(string, ...any) {}
 	}
@@ -119,7 +113,7 @@ func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 		s.configure,
 		s.TakeBackup,
 		s.StartExporter,
-		s.startRemediator,
+		s.StartRemediator,
 		s.startAlertmanager,
 		s.startPrometheus,
 	}
