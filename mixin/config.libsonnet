@@ -95,8 +95,8 @@
     // Forecasts are ignored below this fraction of the quota, because a new cluster grows quickly.
     quotaPredictFrom: 0.3,
     // EtcdQuotaLow is also critical if the growth of the last ten minutes would fill the quota
-    // within quotaSurgeMinutes. It fires ten minutes later, which leaves the `prevent` policy time
-    // to act. This forecast is ignored while the data in use is below quotaSurgeFrom of the quota.
+    // within quotaSurgeMinutes. It fires ten minutes later, which leaves the remediator time to
+    // act. This forecast is ignored while the data in use is below quotaSurgeFrom of the quota.
     quotaSurgeMinutes: 50,
     quotaSurgeFrom: 0.35,
     // EtcdFragmented: more than fragmentedFile of the database file is unused. In addition, either
@@ -222,13 +222,13 @@
 
     // ---- Remediation ------------------------------------------------------------
 
-    // EtcdRemediationBlocked: how long a refusal is tolerated, except under NOSPACE. The `stable`
-    // guard normally refuses for ten minutes after a restart or an election.
+    // EtcdRemediationBlocked: how long maintenance may be blocked. It must exceed the remediator's
+    // stable_for, the ten minutes for which maintenance waits after a restart or an election.
     blockedFor: '15m',
     // EtcdRemediationFailed: the number of NOSPACE recoveries per hour at which the alert fires.
     repeatedRecoveries: 3,
-    // The repeat_interval of the Alertmanager route to the remediator.
-    triggerRepeatSeconds: 600,
+    // EtcdRecoveredFromNoSpace: how long the alert fires after a recovery.
+    recoveredMinutes: 30,
 
     // ---- API server -------------------------------------------------------------
 

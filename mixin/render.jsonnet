@@ -38,7 +38,7 @@ function(config={})
 
   { 'docs/alerts.md': (import 'lib/document.libsonnet')(groups, import 'gallery.json') } +
   {
-    // The remediator warns about policies that match none of these alerts.
+    // The remediator warns about alert selectors that match none of these alerts.
     'internal/config/alert_names.txt': std.join('\n', std.set([r.alert for g in groups for r in g.rules if 'alert' in r])),
   } +
   { ['alerts/%s.yaml' % g.name]: note + yaml({ groups: [g] }) for g in groups } +

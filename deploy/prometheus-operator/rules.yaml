@@ -1450,19 +1450,12 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
-            description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. Check the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and remediator{{ end }} logs."
+            description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. Check the exporter logs."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "etcd monitoring is degraded."
           expr: |
-            sum by (cluster) (
-              group by (cluster) (
-                (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
-              )
-              or
-              label_replace(
-                2 * group by (cluster) (last_over_time(etcdops_remediation_cluster_config_valid[2m]) == 0),
-                "program", "remediator", "", ""
-              )
+            group by (cluster) (
+              (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
             )
           for: "5m"
           labels:

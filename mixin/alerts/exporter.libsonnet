@@ -183,29 +183,18 @@ function(config) [
     },
   },
   {
-    // The value selects the description: 1 for the exporter, 2 for the remediator, 3 for both.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
-      sum by (%(clusterLabel)s) (
-        group by (%(clusterLabel)s) (
-          (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
-        )
-        or
-        label_replace(
-          2 * group by (%(clusterLabel)s) (last_over_time(etcdops_remediation_cluster_config_valid{%(remediatorSelector)s}[2m]) == 0),
-          "program", "remediator", "", ""
-        )
+      group by (%(clusterLabel)s) (
+        (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
       )
     ||| % config,
     'for': '5m',
     labels: { severity: 'warning', reason: 'cluster_configuration' },
     annotations: {
       summary: 'etcd monitoring is degraded.',
-      description: (
-        'The configuration of cluster %(clusterName)s is invalid, or its credentials are missing. Check the '
-        + '{{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and remediator{{ end }} logs.'
-      ) % config,
+      description: 'The configuration of cluster %(clusterName)s is invalid, or its credentials are missing. Check the exporter logs.' % config,
     },
   },
   {

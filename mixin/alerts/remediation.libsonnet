@@ -1,177 +1,137 @@
 // Alerts on the remediator. Load them only if one is installed.
-function(config) [
-  {
-    // Always fires, so that the remediator can verify that it is receiving alerts.
-    alert: 'EtcdRemediationHeartbeat',
-    sources:: ['remediator'],
-    expr: |||
-      cluster:etcdops_endpoints:count
-    |||,
-    labels: { severity: 'none' },
-    annotations: {
-      summary: 'This alert always fires to verify that alerts reach the remediator.',
-      description: 'Heartbeat for cluster %(clusterName)s ({{ $value }} endpoints). Route this alert only to the remediator.' % config,
-    },
-  },
-  {
-    // Alerts for a removed cluster keep arriving for a few minutes. After a removal, alerts for
-    // unknown clusters therefore count only if they persist.
-    record: 'remediator:etcdops_webhook_unknown:increase',
-    expr: |||
-      increase(%(unknown)s[30m])
-      unless (
-        (increase(%(unknown)s[15m]) == 0
-        or increase(%(unknown)s[15m] offset 15m) == 0)
-        and on () (cluster:etcdops_exporter:removed unless cluster:etcdops_exporter:removed offset 1h)
-      )
-    ||| % { unknown: 'etcdops_remediation_webhook_alerts_total{matched="unknown_cluster", %(remediatorSelector)s}' % config },
-  },
-  {
-    record: 'remediator:etcdops_webhook_rejected:increase',
-    expr: |||
-      sum(
-        increase(etcdops_remediation_webhook_requests_total{code!="200", %(remediatorSelector)s}[30m])
-        or
-        remediator:etcdops_webhook_unknown:increase
-      )
-    ||| % config,
-  },
-  {
-    // The time of each running remediator's last heartbeat, remembered across restarts. A new
-    // remediator gets its first heartbeat only at Alertmanager's next repeat interval. Until then,
-    // the time of its first scrape is used.
-    record: 'instance:etcdops_heartbeat:timestamp',
-    expr: |||
-      max by (%(targetLabels)s) (%(heartbeat)s > 0)
-      or
-      last_over_time(instance:etcdops_heartbeat:timestamp[10m]) and on (%(targetLabels)s) %(heartbeat)s
-      or
-      max by (%(targetLabels)s) (timestamp(%(heartbeat)s))
-    ||| % config { heartbeat: 'etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}' % config },
-  },
-  {
-    // At least one remediator must be running, and all running replicas must receive the heartbeat,
-    // because any of them may be elected. A new replica gets a grace period only if the route has
-    // worked before.
-    alert: 'EtcdRemediatorUnreachable',
-    sources:: ['remediator'],
-    expr: |||
-      cluster:etcdops_endpoints:count
-      unless on () (
-        time() - min(instance:etcdops_heartbeat:timestamp or on () last_over_time(instance:etcdops_heartbeat:timestamp[5m])) < 2 * %(triggerRepeatSeconds)s
-        and max(max_over_time(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}[1h])) > 0
-        unless remediator:etcdops_webhook_rejected:increase > 0
-      )
-    ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning' },
-    annotations: {
-      summary: 'Alerts are not reaching the remediator.',
-      description: (
-        'Alerts for cluster %(clusterName)s may not trigger a remediation. '
-        + 'The remediator is down, is unreachable from Alertmanager, or is rejecting notifications.'
-      ) % config,
-    },
-  },
-  {
-    alert: 'EtcdRemediationFailed',
-    sources:: ['remediator'],
-    expr: |||
-      sum by (%(clusterLabel)s, policy) (increase(etcdops_remediation_runs_total{outcome="failed", %(remediatorSelector)s}[1h])) > 0
-      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
-    ||| % config,
-    labels: { severity: 'warning', reason: 'failed' },
-    annotations: {
-      summary: 'An automated etcd remediation has failed.',
-      description: 'A run of policy {{ $labels.policy }} on cluster %(clusterName)s failed in the last hour.' % config,
-    },
-  },
-  {
-    alert: 'EtcdRemediationFailed',
-    sources:: ['remediator'],
-    expr: |||
-      max by (%(clusterLabel)s, policy) (last_over_time(etcdops_remediation_breaker_open{%(remediatorSelector)s}[5m])) == 1
-    ||| % config,
-    labels: { severity: 'warning', reason: 'no_effect' },
-    annotations: {
-      summary: 'An automated etcd remediation is having no effect.',
-      description: 'The last two runs of policy {{ $labels.policy }} on cluster %(clusterName)s freed less than a tenth of the expected space. The policy is suspended until an operator resumes it.' % config,
-    },
-  },
-  {
-    alert: 'EtcdRemediationFailed',
-    sources:: ['remediator'],
-    expr: |||
-      max by (%(clusterLabel)s, action) (last_over_time(etcdops_remediation_in_progress{%(remediatorSelector)s}[5m])) > 0
-    ||| % config,
-    'for': '1h',
-    labels: { severity: 'warning', reason: 'stuck' },
-    annotations: {
-      summary: 'An automated etcd remediation is stuck.',
-      description: 'The {{ $labels.action }} action on cluster %(clusterName)s has been running for more than an hour.' % config,
-    },
-  },
-  {
-    // Each replica counts its own recoveries. last_over_time is left out so that a replaced pod is
-    // not counted twice.
-    alert: 'EtcdRemediationFailed',
-    sources:: ['remediator'],
-    expr: |||
-      sum by (%(clusterLabel)s) (etcdops_remediation_recent_recoveries{%(remediatorSelector)s}) >= %(repeatedRecoveries)s
-    ||| % config,
-    keep_firing_for: '5m',
-    labels: { severity: 'warning', reason: 'repeated' },
-    annotations: {
-      summary: 'The etcd database keeps filling up after automated recoveries.',
-      description: 'Cluster %(clusterName)s was recovered from NOSPACE {{ $value }} times in the last hour. The remediator will keep recovering it, but the cause of the growth needs to be fixed.' % config,
-    },
-  },
-  {
-    // Two refusals are normal and are ignored: the cooldown that follows every run, and the
-    // election guard on a standby replica. If other replicas are running, a dead one stops counting
-    // after two minutes.
-    record: 'cluster_policy_guard:etcdops_remediation_blocked:max',
-    expr: |||
-      max by (%(clusterLabel)s, policy, guard) (
-        (last_over_time(%(blocked)s[2m]) or on (%(clusterLabel)s) last_over_time(%(blocked)s[5m]))
-        unless (
-          %(election)s and on (%(replica)s) %(leader)s == 0
-          and on (%(clusterLabel)s) (%(election)s and on (%(replica)s) %(leader)s == 1)
-        )
-      )
-    ||| % config {
-      blocked: 'etcdops_remediation_blocked{guard!="cooldown", %(remediatorSelector)s}' % config,
-      election: 'etcdops_remediation_blocked{guard="election", %(remediatorSelector)s}' % config,
-      leader: 'etcdops_remediation_leader{%(remediatorSelector)s}' % config,
-      replica: 'job, namespace, %(instanceLabel)s' % config,
-    },
-  },
-  {
-    // Aggregated by policy, so that the timer does not restart when a different guard refuses.
-    record: 'cluster_policy:etcdops_remediation_blocked:max',
-    expr: |||
-      max by (%(clusterLabel)s, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)
-    ||| % config,
-  },
-  {
+function(config)
+  local selector(name, matchers) = 'etcdops_remediation_%s{%s, %s}' % [name, matchers, config.remediatorSelector];
+
+  // The check is not a label of the alert, so that the timer does not restart when another check
+  // takes over. The description looks it up instead.
+  local blockedAction(reason, actions, duration) = {
+    local blocked = selector('blocked', actions + ', check!~"window|cooldown|nospace|unreachable|config"'),
+    local checks = 'group by (check) (etcdops_remediation_blocked{%(clusterLabel)s=%%q, action=%%q})' % config,
+
     alert: 'EtcdRemediationBlocked',
     sources:: ['remediator'],
     expr: |||
-      cluster_policy_guard:etcdops_remediation_blocked:max == 1
-      and on (%(clusterLabel)s, policy)
-      (
-        min_over_time(cluster_policy:etcdops_remediation_blocked:max[%(blockedFor)s]) == 1
-        and cluster_policy:etcdops_remediation_blocked:max offset %(blockedFor)s
-        or
-        cluster_policy:etcdops_remediation_blocked:max and on (%(clusterLabels)s) ALERTS{alertname="EtcdAlarmNoSpace"}
+      group by (%(clusterLabel)s, action) (
+        %(blocked)s
       )
-    ||| % config,
-    'for': '1m',
+    ||| % config { blocked: if reason == 'outage' then blocked else 'last_over_time(%s[2m])' % blocked },
+    'for': duration,
     keep_firing_for: '1m',
-    labels: { severity: 'warning' },
+    labels: { severity: 'warning', reason: reason },
     annotations: {
       summary: 'An automated etcd remediation is blocked.',
-      description: 'The {{ $labels.guard }} guard is blocking policy {{ $labels.policy }} on cluster %(clusterName)s.' % config,
+      description: (
+        'The {{ $labels.action }} action is due on cluster %(clusterName)s, but is blocked'
+        + '{{ range printf "%(checks)s" $labels.%(clusterLabel)s $labels.action | query | sortByLabel "check" }} (check: {{ .Labels.check }}){{ end }}.'
+      ) % config { checks: checks },
     },
-  },
-]
+  };
+
+  [
+    {
+      // A recovery can end between two scrapes, so that EtcdAlarmNoSpace never fires. Unlike a
+      // counter, the timestamp also shows a recovery that came before the first scrape.
+      alert: 'EtcdRecoveredFromNoSpace',
+      sources:: ['remediator'],
+      expr: |||
+        time() - max by (%(clusterLabel)s) (last_over_time(%(recovered)s[5m]) > 0)
+        < 60 * %(recoveredMinutes)s
+      ||| % config { recovered: selector('last_success_timestamp_seconds', 'action="recover_space"') },
+      labels: { severity: 'warning' },
+      annotations: {
+        summary: 'The etcd database was full, and the remediator ended the outage.',
+        description: 'Cluster %(clusterName)s rejected writes until {{ $value | humanizeDuration }} ago. Find out what filled the database.' % config,
+      },
+    },
+    {
+      alert: 'EtcdRemediatorUnreachable',
+      sources:: ['remediator'],
+      expr: |||
+        group by (%(clusterLabel)s) (last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[5m]))
+        unless on () (
+          etcdops_remediation_paused{%(remediatorSelector)s}
+          unless on () increase(%(rejected)s[30m]) > 0
+        )
+      ||| % config { rejected: selector('webhook_requests_total', 'code!="200"') },
+      'for': '15m',
+      labels: { severity: 'warning' },
+      annotations: {
+        summary: 'The remediator is down or is rejecting notifications.',
+        description: 'Cluster %(clusterName)s may not be remediated. Prometheus has no metrics from any remediator, or a remediator is rejecting notifications.' % config,
+      },
+    },
+    {
+      // increase() misses a run that failed before the first scrape, so a new series counts in full.
+      alert: 'EtcdRemediationFailed',
+      sources:: ['remediator'],
+      expr: |||
+        group by (%(clusterLabel)s, action) (
+          increase(%(failed)s[1h]) > 0
+          or
+          last_over_time(%(failed)s[1h]) > 0
+          unless last_over_time(%(failed)s[1h] offset 1h)
+        )
+        unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
+      ||| % config { failed: selector('runs_total', 'outcome="failed"') },
+      labels: { severity: 'warning', reason: 'failed' },
+      annotations: {
+        summary: 'An automated etcd remediation has failed.',
+        description: 'The {{ $labels.action }} action on cluster %(clusterName)s failed in the last hour.' % config,
+      },
+    },
+    {
+      // The remediator itself gives up after an hour.
+      alert: 'EtcdRemediationFailed',
+      sources:: ['remediator'],
+      expr: |||
+        max by (%(clusterLabel)s, action) (last_over_time(etcdops_remediation_in_progress{%(remediatorSelector)s}[5m])) > 0
+      ||| % config,
+      'for': '45m',
+      labels: { severity: 'warning', reason: 'stuck' },
+      annotations: {
+        summary: 'An automated etcd remediation is stuck.',
+        description: 'The {{ $labels.action }} action on cluster %(clusterName)s has been running for more than 45 minutes.' % config,
+      },
+    },
+    {
+      // increase() would extrapolate, and would miss a recovery before the first scrape. A counter
+      // that is new or was reset counts in full.
+      alert: 'EtcdRemediationFailed',
+      sources:: ['remediator'],
+      expr: |||
+        sum by (%(clusterLabel)s) (
+          last_over_time(%(recoveries)s[1h])
+          - last_over_time(%(recoveries)s[1h] offset 1h) >= 0
+          or
+          last_over_time(%(recoveries)s[1h])
+        ) >= %(repeatedRecoveries)s
+        unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
+      ||| % config { recoveries: selector('runs_total', 'action="recover_space", outcome="succeeded"') },
+      keep_firing_for: '5m',
+      labels: { severity: 'warning', reason: 'repeated' },
+      annotations: {
+        summary: 'The etcd database keeps filling up after automated recoveries.',
+        description: 'Cluster %(clusterName)s was recovered from NOSPACE {{ $value }} times in the last hour. The remediator will keep recovering it, but the cause of the growth needs to be fixed.' % config,
+      },
+    },
+    blockedAction('outage', 'action=~"rescue|recover_space"', '1m'),
+    blockedAction('maintenance', 'action!~"rescue|recover_space"', config.blockedFor),
+    {
+      // These two checks block every action, whether it is due or not.
+      alert: 'EtcdRemediationBlocked',
+      sources:: ['remediator'],
+      expr: |||
+        group by (%(clusterLabel)s, check) (%(blocked)s)
+      ||| % config { blocked: selector('blocked', 'check=~"unreachable|config"') },
+      'for': '5m',
+      keep_firing_for: '1m',
+      labels: { severity: 'warning', reason: 'cluster' },
+      annotations: {
+        summary: 'An automated etcd remediation is blocked.',
+        description: (
+          'The remediator cannot {{ if eq $labels.check "config" }}use the configuration{{ else }}reach any endpoint{{ end }} '
+          + 'of cluster %(clusterName)s.'
+        ) % config,
+      },
+    },
+  ]

@@ -51,8 +51,8 @@ function(config, d, chosen) config {
   // Pending and firing alerts. statusWords maps the values to text.
   alerts: |||
     6 * ALERTS{alertname=~"Etcd.+", alertstate="firing", severity="critical"}
-    or 3 * ALERTS{alertname=~"Etcd.+", alertstate="firing", severity!="none"}
-    or 2 * ALERTS{alertname=~"Etcd.+", alertstate="pending", severity!="none"}
+    or 3 * ALERTS{alertname=~"Etcd.+", alertstate="firing"}
+    or 2 * ALERTS{alertname=~"Etcd.+", alertstate="pending"}
   |||,
 
   // Alerts whose labels match no known etcd cluster, such as alerts based on the API server. They
@@ -120,7 +120,7 @@ function(config, d, chosen) config {
   withSubject(expr):: |||
     label_replace(label_join(
       label_replace(%(expr)s, "peer", "to $1", "peer", "(.+)"),
-      "subject", " ", "member", "member_id", "peer", "disk", "group", "store", "role", "subject", "url", "of", "policy", "guard", "reason", "collector", "prefix"
+      "subject", " ", "member", "member_id", "peer", "disk", "group", "store", "role", "subject", "url", "of", "action", "check", "reason", "collector", "prefix"
     ), "subject", "$1", "subject", " *(.*?) *")
   ||| % with(expr),
 

@@ -1,143 +1,108 @@
-// The remediation dashboard, with the remediator's runs and the guards that block them.
+// The remediation dashboard, with the remediator's runs and the checks that block them.
 function(config, d)
   local q = (import 'queries.libsonnet')(config, d, '%(clusterLabel)s=~"$clusters"' % config);
 
   // The increase of a counter in each step. increase() would extrapolate, and would count a run in
   // several steps.
-  local counted(series, label) = |||
-    sum by (%(clusterLabel)s, policy, %(label)s) (
+  local counted(series) = |||
+    sum by (%(clusterLabel)s, action, outcome) (
       %(series)s - %(series)s offset $__interval > 0
     )
-  ||| % q { series: series, label: label };
+  ||| % q { series: series };
 
-  // The election guard is excluded, because a standby replica counts a refusal whenever it leaves
-  // an alert to the leader.
-  local refusals = 'etcdops_remediation_refused_total{guard!="election", %(chosen)s, %(remediatorSelector)s}' % q;
-  local runs = 'etcdops_remediation_runs_total{outcome!="refused", %(chosen)s, %(remediatorSelector)s}' % q;
+  local metric(name) = 'etcdops_remediation_%(name)s{%(chosen)s, %(remediatorSelector)s}' % q { name: name };
+  local byAction(aggregation, expr) = '%s by (%s, action) (%s)' % [aggregation, config.clusterLabel, expr];
+  local runsInADay(outcome) = 'round(%s)' % byAction(
+    'sum',
+    'increase(etcdops_remediation_runs_total{outcome="%(outcome)s", %(chosen)s, %(remediatorSelector)s}[1d])' % q { outcome: outcome },
+  );
+
+  // 0 if all series of a 0/1 gauge are 0, 1 if all are 1, and 0.5 otherwise.
+  local noneSomeAll(name) = '(min(%s) + max(%s)) / 2' % [metric(name), metric(name)];
 
   local panels = [
     d.stat(
       title='Mode',
-      description="The remediator's --mode flag, which limits the mode of every policy.",
-      expr=|||
-        max(
-          3 * etcdops_remediation_mode{mode="enforce", %(remediatorSelector)s}
-          or 2 * etcdops_remediation_mode{mode="approve", %(remediatorSelector)s}
-          or etcdops_remediation_mode{mode="plan", %(remediatorSelector)s}
-        )
-      ||| % q,
+      description='Whether the actions change etcd. With --mode=plan, every action is a dry run. Alert: EtcdRemediatorUnreachable.',
+      expr=noneSomeAll('dry_run'),
       mappings=d.words([
+        { value: 0, text: 'enforce', color: d.colors.good },
+        { value: 0.5, text: 'some dry runs', color: d.colors.notice },
         { value: 1, text: 'dry run', color: d.colors.notice },
-        { value: 2, text: 'approve', color: d.colors.notice },
-        { value: 3, text: 'enforce', color: d.colors.good },
       ]),
       empty='no remediator',
-      width=6,
-    ),
-    d.stat(
-      title='Last heartbeat',
-      description='Time since the last heartbeat on the remediator replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
-      expr=|||
-        %(never)d * group(
-          etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} == 0
-          and on (%(targetLabels)s) time() - instance:etcdops_heartbeat:timestamp > 2 * %(triggerRepeatSeconds)g
-        )
-        or time() - min(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} > 0)
-        or %(never)d * group(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s})
-      ||| % q,
-      unit='s',
-      thresholds=d.above(2 * config.triggerRepeatSeconds, base='text'),
-      mappings=q.neverWords,
-      empty='no remediator',
-      width=6,
+      width=8,
     ),
     d.stat(
       title='Paused',
-      description='A paused replica runs no policies until an operator resumes it. Other replicas are not affected.',
-      expr='(min(etcdops_remediation_paused{%(remediatorSelector)s}) + max(etcdops_remediation_paused{%(remediatorSelector)s})) / 2' % q,
+      description='A paused replica does not change the cluster until an operator resumes it. Other replicas are not affected.',
+      expr=noneSomeAll('paused'),
       mappings=d.words([
         { value: 0, text: 'no', color: d.colors.good },
-        { value: 0.5, text: 'some replicas', color: d.colors.warning },
+        { value: 0.5, text: 'partly', color: d.colors.warning },
         { value: 1, text: 'paused', color: d.colors.warning },
       ]),
       empty='no remediator',
-      width=6,
+      width=8,
     ),
     d.stat(
       title='Runs in progress',
-      description='Number of runs in progress. EtcdRemediationFailed fires if a run takes more than an hour.',
-      expr='sum(etcdops_remediation_in_progress{%(chosen)s, %(remediatorSelector)s}) or 0 * group(etcdops_remediation_paused{%(remediatorSelector)s})' % q,
+      description='Number of runs in progress. EtcdRemediationFailed fires if a run takes more than 45 minutes.',
+      expr='sum(%s)' % metric('in_progress'),
       empty='no remediator',
-      width=6,
+      width=8,
     ),
     d.table(
-      title='Policies',
-      description='State of each policy on each cluster. Policies with a firing alert are listed first. Refusals and remaining runs are based on the last 24 hours, not the calendar day.',
+      title='Actions',
+      description='State of each action on each cluster. Blocked actions are listed first. Runs are counted over the last 24 hours. A success of recover_space fires EtcdRecoveredFromNoSpace.',
       columns=[
         { title: 'Cluster', label: config.clusterLabel, links: [d.toDetails] },
-        { title: 'Policy', label: 'policy' },
+        { title: 'Action', label: 'action' },
         {
-          title: 'Alert',
-          expr: 'max by (%(clusterLabel)s, policy) (etcdops_remediation_alert_firing{%(chosen)s, %(remediatorSelector)s})' % q,
-          mappings: d.words([{ value: 0, text: 'none' }, { value: 1, text: 'firing', color: d.colors.warning }]),
+          title: 'Mode',
+          expr: byAction('min', metric('dry_run')),
+          mappings: d.words([{ value: 0, text: 'enforce' }, { value: 1, text: 'dry run', color: d.colors.notice }]),
+        },
+        {
+          title: 'Blocked',
+          expr: byAction('max', '%s or 0 * %s' % [metric('blocked'), metric('dry_run')]),
+          mappings: d.words([{ value: 0, text: 'no' }, { value: 1, text: 'blocked', color: d.colors.warning }]),
         },
         {
           title: 'Since last success',
-          expr: |||
-            time() - max by (%(clusterLabel)s, policy) (
-              etcdops_remediation_last_run_timestamp_seconds{outcome="succeeded", %(chosen)s, %(remediatorSelector)s} > 0
-            )
-          ||| % q,
+          expr: 'time() - ' + byAction('max', metric('last_success_timestamp_seconds') + ' > 0'),
           unit: 's',
           decimals: 0,
         },
-        {
-          title: 'Since last failure',
-          expr: |||
-            time() - max by (%(clusterLabel)s, policy) (
-              etcdops_remediation_last_run_timestamp_seconds{outcome="failed", %(chosen)s, %(remediatorSelector)s} > 0
-            )
-          ||| % q,
-          unit: 's',
-          decimals: 0,
-        },
-        {
-          title: 'Refusals in a day',
-          expr: 'round(sum by (%(clusterLabel)s, policy) (increase(%(refusals)s[1d])))' % q { refusals: refusals },
-        },
-        {
-          title: 'Runs left today',
-          expr: 'min by (%(clusterLabel)s, policy) (etcdops_remediation_budget_remaining{%(chosen)s, %(remediatorSelector)s})' % q,
-          mappings: d.words([{ value: 0, text: 'none', color: d.colors.warning }]),
-        },
-        {
-          title: 'Stopped',
-          expr: 'max by (%(clusterLabel)s, policy) (etcdops_remediation_breaker_open{%(chosen)s, %(remediatorSelector)s})' % q,
-          mappings: d.words([{ value: 0, text: 'no' }, { value: 1, text: 'no effect', color: d.colors.critical }]),
-        },
+        { title: 'Failures in a day', expr: runsInADay('failed') },
+        { title: 'Refusals in a day', expr: runsInADay('refused') },
       ],
-      sort=[{ field: 'Alert', desc: true }, { field: 'Cluster', desc: false }],
-      empty='no policies',
+      sort=[{ field: 'Blocked', desc: true }, { field: 'Cluster', desc: false }],
+      empty='no actions',
       width=24,
       height=8,
     ),
     d.graph(
       title='Runs by outcome',
-      description='Number of runs by outcome. A planned run is a dry run that changed nothing. Refusals are shown in a separate graph. Alert: EtcdRemediationFailed.',
-      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{outcome}}' % q, expr: counted(runs, 'outcome') }],
+      description='Number of runs by outcome. A planned run is a dry run that changed nothing. Alert: EtcdRemediationFailed.',
+      queries=[{ legend: '{{%(clusterLabel)s}} {{action}} {{outcome}}' % q, expr: counted(metric('runs_total')) }],
       empty='no runs',
     ) + d.bars({
       '.* succeeded': d.colors.good,
-      '.* (failed|interrupted)': d.colors.critical,
-      '.* expired': d.colors.warning,
-      '.* (planned|nothing_to_do|awaiting_approval)': d.colors.notice,
+      '.* failed': d.colors.critical,
+      '.* refused': d.colors.warning,
+      '.* (planned|nothing_to_do)': d.colors.notice,
     }),
-    d.graph(
-      title='Refusals by guard',
-      description='Number of refused runs by guard. The election guard is excluded because standby replicas count a refusal whenever they leave an alert to the leader. EtcdRemediationBlocked fires if a refusal persists.',
-      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted(refusals, 'guard') }],
-      empty='no refusals',
-    ) + d.bars(),
+    d.timeline(
+      title='Blocked actions',
+      description='Actions that are due, and the check that blocks each. Waiting for a window, a cooldown, or the end of NOSPACE is normal. Otherwise, EtcdRemediationBlocked fires if an action stays blocked.',
+      queries=[{
+        legend: '{{%(clusterLabel)s}} {{action}} {{check}}' % q,
+        expr: 'max by (%s, action, check) (%s)' % [config.clusterLabel, metric('blocked')],
+      }],
+      mappings=d.words([{ value: 1, text: 'blocked', color: d.colors.warning }]),
+      empty='nothing is blocked',
+    ),
     d.graph(
       title='Reclaimable quota',
       description='The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is one of the EtcdFragmented thresholds.',
@@ -154,8 +119,8 @@ function(config, d)
   d.dashboard(
     uid='etcdops-remediation',
     title='Remediation',
-    description="The remediator's runs, and the guards that block them.",
-    variables=[d.clusters('etcdops_remediation_budget_remaining')],
+    description="The remediator's runs, and the checks that block them.",
+    variables=[d.clusters('etcdops_remediation_paused')],
     annotations=[d.runs(q.chosen) { enable: false }],  // With many clusters, these would hide the graphs.
     panels=panels,
   )

@@ -42,15 +42,15 @@ function(config) (import 'panel.libsonnet')(config) {
     textFormat: text,
   },
 
-  // An annotation that marks remediation runs on the clusters selected by the matcher.
+  // An annotation that marks successful runs on the clusters selected by the matcher.
   runs(matcher):: d.annotation(
     name='Remediation runs',
     expr=|||
-      1000 * max by (%(clusterLabel)s, policy, outcome) (
-        etcdops_remediation_last_run_timestamp_seconds{outcome=~"succeeded|failed|interrupted", %(matcher)s, %(remediatorSelector)s}
+      1000 * max by (%(clusterLabel)s, action) (
+        etcdops_remediation_last_success_timestamp_seconds{%(matcher)s, %(remediatorSelector)s}
       ) > 0
     ||| % config { matcher: matcher },
-    text='{{%(clusterLabel)s}} {{policy}}: {{outcome}}' % config,
+    text='{{%(clusterLabel)s}} {{action}}' % config,
     color='purple',
   ) { useValueForTime: true },
 

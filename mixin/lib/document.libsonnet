@@ -21,7 +21,7 @@ function(groups, gallery)
   local byName = [[r for r in alerts if r.alert == name] for name in std.set([r.alert for r in alerts])];
   local rows = [
     row(rules)
-    for severity in ['critical', 'warning', 'none']
+    for severity in ['critical', 'warning']
     for rules in byName
     if rules[0].labels.severity == severity
   ];

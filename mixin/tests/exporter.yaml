@@ -117,8 +117,6 @@ tests:
       - {series: 'etcdops_exporter_shard_info{job="etcd_exporter",instance="x",shard="0",shards="3"}', values: '1x30'}
       - {series: 'etcdops_exporter_cluster_config_valid{job="etcd_exporter",instance="x",name="a"}', values: '0x30'}
       - {series: 'etcdops_exporter_cluster_config_valid{job="etcd_exporter",instance="x",name="b"}', values: '0x30'}
-      - {series: 'etcdops_remediation_cluster_config_valid{job="etcd_remediator",instance="r",cluster="b"}', values: '0x30'}
-      - {series: 'etcdops_remediation_cluster_config_valid{job="etcd_remediator",instance="r",cluster="c"}', values: '0x30'}
       - {series: 'etcdops_exporter_collector_success{job="etcd_cluster",cluster="d",instance="x",collector="etcd"}', values: '0x30'}
     alert_rule_test:
       - {eval_time: 4m, alertname: EtcdMonitoringDegraded}
@@ -133,12 +131,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'b', reason: 'cluster_configuration'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: The configuration of cluster b is invalid, or its credentials are missing. Check the exporter and remediator logs.
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
-          - exp_labels: {severity: 'warning', cluster: 'c', reason: 'cluster_configuration'}
-            exp_annotations:
-              summary: etcd monitoring is degraded.
-              description: The configuration of cluster c is invalid, or its credentials are missing. Check the remediator logs.
+              description: The configuration of cluster b is invalid, or its credentials are missing. Check the exporter logs.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'd', reason: 'busy'}
             exp_annotations:

@@ -156,7 +156,6 @@ func TestClusters(t *testing.T) {
 			name: "fine",
 			want: "healthy",
 			input: exported("fine", always, always, always).
-				alert("firing", `cluster="fine", severity="none"`).
 				with(`etcdops_backup_interval_seconds{cluster="fine", store="s3"}`, always).
 				with(`etcdops_backup_valid_timestamp_seconds{cluster="fine", store="s3"}`, "0+60x5").
 				with(`etcdops_certificate_not_after_timestamp_seconds{cluster="fine", role="peer"}`, "1e9x5"),
@@ -325,10 +324,10 @@ func TestPanels(t *testing.T) {
 			panel:     "Runs by outcome",
 			at:        "5m",
 			input: input{
-				`etcdops_remediation_runs_total{policy="now"}`:     "0x4 1",
-				`etcdops_remediation_runs_total{policy="earlier"}`: "0x3 1 1",
+				`etcdops_remediation_runs_total{action="defrag"}`:     "0x4 1",
+				`etcdops_remediation_runs_total{action="compact"}`: "0x3 1 1",
 			},
-			want: result{`{policy="now"}`: 1},
+			want: result{`{action="defrag"}`: 1},
 		},
 	}
 

@@ -251,7 +251,7 @@ func TestFleet(t *testing.T) {
 			want:  []string{degraded("prod", "cluster_configuration")},
 		},
 		{
-			name: "clusters are invalid from the start, later, with a last valid file, and in the remediator",
+			name: "clusters are invalid from the start, later, and with a last valid file",
 			input: merge(x.withClusterUntil(10, "b"), x.withClusters("c", "d"), series{
 				configValid("a", x.target()):   "0x99",
 				configValid("a", x.probe("a")): "0x99",
@@ -259,15 +259,11 @@ func TestFleet(t *testing.T) {
 				configValid("b", x.probe("b")): "1x9 0x99",
 				configValid("c", x.target()):   "1x9 0x99",
 				configValid("c", x.probe("c")): "1x9 0x99",
-
-				`etcdops_remediation_cluster_config_valid{cluster="a"}`: "0x99",
-				`etcdops_remediation_cluster_config_valid{cluster="d"}`: "0x99",
 			}),
 			want: []string{
 				degraded("a", "cluster_configuration"),
 				degraded("b", "cluster_configuration"),
 				degraded("c", "cluster_configuration"),
-				degraded("d", "cluster_configuration"),
 			},
 		},
 		{
@@ -327,12 +323,11 @@ func TestRemovedWithFaults(t *testing.T) {
 			requests("OK"):          "0+1000x24 stale",
 			requests("Unavailable"): "0+12x24 stale",
 
-			// EtcdRemediationFailed. After the removal, the remediator briefly rejects the cluster's alerts.
-			heartbeat: "0+60x99",
-			`etcdops_remediation_runs_total{cluster="prod",policy="p",outcome="failed"}`: "0x5 1x18 stale",
-			`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`:        "0x25 1 2 3x99",
+			// EtcdRemediationFailed
+			`etcdops_remediation_runs_total{cluster="prod",action="defrag",outcome="failed"}`: "0x5 1x18 stale",
 		},
-		// The remediator's alerts fire only while at least one cluster remains.
+		// The remediator keeps running for another cluster.
+		series{`etcdops_remediation_paused{cluster="other"}`: "0x99"},
 		p.withClusters("other"),
 		series{`etcd_server_has_leader{job="etcd",cluster="other",instance="o"}`: "1x99"},
 	)
@@ -344,25 +339,11 @@ func TestRemovedWithFaults(t *testing.T) {
 			`EtcdLeaderChanges{cluster="prod"}`,
 			`EtcdMemberDown{cluster="prod",member="m1"}`,
 			`EtcdMonitoringDegraded{cluster="prod",reason="collector",collector="keyspace"}`,
-			`EtcdRemediationFailed{cluster="prod",policy="p",reason="failed"}`,
+			`EtcdRemediationFailed{cluster="prod",action="defrag",reason="failed"}`,
 			`EtcdRevisionRegressed{cluster="prod"}`,
 		}},
 		period{from: removedAtMinute + 10, to: removedAtMinute + 40},
 	)
-}
-
-// TestUnknownAfterRemoval checks that removing a cluster does not suppress the warning about alerts that
-// the remediator keeps rejecting.
-func TestUnknownAfterRemoval(t *testing.T) {
-	p := process{instance: "exporter"}
-	input := merge(p.withClusters("prod"), p.withClusterUntil(3, "old"), series{
-		heartbeat: "0+60x99",
-		`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`: "0+0.1x99",
-		`etcd_server_has_leader{instance="a",` + direct + "}":                 "1x99",
-	})
-
-	expectPeriods(t, filepath.Join(root, "alerts"), input,
-		period{from: 35, to: 35, want: []string{`EtcdRemediatorUnreachable{cluster="prod"}`}})
 }
 
 // TestRemovedButScraped checks that etcd's own metrics still fire alerts after the cluster has been

@@ -189,15 +189,9 @@ func drill(minute int, succeeded bool) samples {
 	}
 }
 
-// replica returns the samples that a remediator reports in the given minute if it started in minute
-// started. Alertmanager sends a heartbeat every 11 minutes.
-func replica(started, minute int) samples {
-	last := minute - minute%11
-	if last < started {
-		return samples{heartbeat: 0} // No heartbeat has arrived yet.
-	}
-
-	return samples{heartbeat: 1 + 60*float64(last)} // Add a second because 0 means no heartbeat.
+// replica returns the samples of a remediator that has nothing to do.
+func replica() samples {
+	return samples{`etcdops_remediation_paused{cluster="prod"}`: 0}
 }
 
 func memberDown(name string) string {
@@ -214,7 +208,7 @@ func TestNodes(t *testing.T) {
 		invalid     = `EtcdBackupInvalid{cluster="prod",store="local"}`
 		unreachable = `EtcdRemediatorUnreachable{cluster="prod"}`
 		events      = `etcdops_keyspace_group_keys{prefix="/registry/",group="events"}`
-		election    = `etcdops_remediation_blocked{cluster="prod",policy="full",guard="election"}`
+		recovered   = `etcdops_remediation_last_success_timestamp_seconds{cluster="prod",action="recover_space"}`
 	)
 	unreadable := samples{`etcdops_backup_store_up{store="local"}`: 0}
 
@@ -229,9 +223,9 @@ func TestNodes(t *testing.T) {
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = store()
-					n[i].remediator = replica(0, minute) // Alertmanager sends a new alert immediately.
-					if minute >= 23+i {
-						n[i].remediator = replica(23+i, minute)
+					n[i].remediator = replica()
+					if minute == 23+i {
+						n[i].remediator = nil
 					}
 				}
 
@@ -250,7 +244,7 @@ func TestNodes(t *testing.T) {
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = store()
-					n[i].remediator = replica(0, minute)
+					n[i].remediator = replica()
 				}
 
 				n[2].exporter = store(backup(minute, true), drill(minute, true))
@@ -334,8 +328,8 @@ func TestNodes(t *testing.T) {
 						"etcdops_exporter_config_last_reload_successful":         0,
 						`etcdops_exporter_collector_success{collector="status"}`: boolToFloat(i != 1),
 					}
-					n[i].remediator = replica(0, minute)
-					n[i].remediator[`etcdops_remediation_runs_total{cluster="prod",policy="full",outcome="failed"}`] = boolToFloat(minute > 2)
+					n[i].remediator = replica()
+					n[i].remediator[`etcdops_remediation_runs_total{cluster="prod",action="recover_space",outcome="failed"}`] = boolToFloat(minute > 2)
 				}
 
 				n[minute/7].exporter[events] = 200000 // A different exporter counts the keys every 7 minutes.
@@ -345,7 +339,7 @@ func TestNodes(t *testing.T) {
 			periods: []period{{to: 20, want: []string{
 				degraded("prod", "configuration"),
 				`EtcdMonitoringDegraded{cluster="prod",reason="collector",collector="status"}`,
-				`EtcdRemediationFailed{cluster="prod",policy="full",reason="failed"}`,
+				`EtcdRemediationFailed{cluster="prod",action="recover_space",reason="failed"}`,
 				`EtcdKeysFlood{cluster="prod",group="events",source="exporter"}`,
 				`EtcdDiskLow{cluster="prod",member="cp0",disk="data"}`,
 			}}},
@@ -375,38 +369,42 @@ func TestNodes(t *testing.T) {
 			periods: []period{{to: 16, want: []string{stale, invalid}}},
 		},
 		{
-			name: "one remediator gets no heartbeat and is not the elected leader",
+			name: "two replicas recover the cluster between scrapes",
 			change: func(minute int, n *nodes) {
 				for i := range n {
-					n[i].remediator = replica(0, minute)
-					n[i].remediator["etcdops_remediation_leader"] = boolToFloat(i == 0)
-					n[i].remediator[election] = boolToFloat(i != 0)
+					n[i].remediator = replica()
+					n[i].remediator[recovered] = 0
 				}
 
-				n[2].remediator[heartbeat] = 0
+				n[0].remediator[recovered] = 170 * boolToFloat(minute >= 3)
+				n[1].remediator[recovered] = 290 * boolToFloat(minute >= 5)
 			},
-			periods: []period{{from: 1, to: 19, pending: true}, {to: 36, want: []string{unreachable}}},
+			periods: []period{
+				{from: 2, to: 2, pending: true},
+				{from: 3, to: 34, want: []string{`EtcdRecoveredFromNoSpace{cluster="prod"}`}},
+				{from: 35, to: 36, pending: true},
+			},
 		},
 		{
-			name: "the route has never worked",
+			name: "all remediators stop",
 			change: func(minute int, n *nodes) {
 				for i := range n {
-					n[i].remediator = replica(0, minute)
-					n[i].remediator[heartbeat] = 0
+					if minute <= i {
+						n[i].remediator = replica()
+					}
 				}
 			},
-			periods: []period{{to: 17, want: []string{unreachable}}},
+			periods: []period{{from: 2, to: 2, pending: true}, {to: 18, want: []string{unreachable}}},
 		},
 		{
 			name: "no remediator is elected",
-			change: func(minute int, n *nodes) {
+			change: func(_ int, n *nodes) {
 				for i := range n {
-					n[i].remediator = replica(0, minute)
-					n[i].remediator["etcdops_remediation_leader"] = 0
-					n[i].remediator[election] = 1
+					n[i].remediator = replica()
+					n[i].remediator[`etcdops_remediation_blocked{cluster="prod",action="defrag",check="election"}`] = 1
 				}
 			},
-			periods: []period{{to: 17, want: []string{`EtcdRemediationBlocked{cluster="prod",policy="full",guard="election"}`}}},
+			periods: []period{{to: 17, want: []string{`EtcdRemediationBlocked{cluster="prod",action="defrag",reason="maintenance"}`}}},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

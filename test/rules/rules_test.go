@@ -19,10 +19,7 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const (
-	root      = "../.."
-	heartbeat = "etcdops_remediation_heartbeat_timestamp_seconds"
-)
+const root = "../.."
 
 // series maps each series to its values in promtool's notation, one per minute.
 type series map[string]string
@@ -155,7 +152,7 @@ type period struct {
 // object is a mapping in a promtool test file.
 type object = map[string]any
 
-// check returns the promtool expression test for the period. It ignores the heartbeat alert.
+// check returns the promtool expression test for the period.
 func (p period) check() object {
 	var samples []object
 	for _, alert := range p.want {
@@ -169,7 +166,7 @@ func (p period) check() object {
 	}
 
 	// Ranges exclude their start, so the extra second brings in the first minute of the period.
-	const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q, severity!="none"}[%dm1s]))`
+	const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q}[%dm1s]))`
 	return object{
 		"expr":        fmt.Sprintf(fired, states, p.to-p.from),
 		"eval_time":   fmt.Sprintf("%dm", p.to),
@@ -184,7 +181,7 @@ func ruleGroups(dir string, input series) (groups, files []string) {
 	names := "performance exporter membership space cluster history hosts requests sources"
 
 	selectors := strings.Join(slices.Collect(maps.Keys(input)), " ")
-	if strings.Contains(selectors, heartbeat) {
+	if strings.Contains(selectors, "etcdops_remediation_") {
 		names = "remediation " + names
 	}
 	if strings.Contains(selectors, "etcdops_backup_") {

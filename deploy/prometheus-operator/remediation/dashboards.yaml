@@ -11,17 +11,17 @@ data:
               "uid": "${datasource}"
             },
             "enable": false,
-            "expr": "1000 * max by (cluster, policy, outcome) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=~\"succeeded|failed|interrupted\", cluster=~\"$clusters\", }\n) > 0\n",
+            "expr": "1000 * max by (cluster, action) (\n  etcdops_remediation_last_success_timestamp_seconds{cluster=~\"$clusters\", }\n) > 0\n",
             "iconColor": "purple",
             "name": "Remediation runs",
             "step": "1m",
-            "textFormat": "{{cluster}} {{policy}}: {{outcome}}",
+            "textFormat": "{{cluster}} {{action}}",
             "titleFormat": "Remediation runs",
             "useValueForTime": true
           }
         ]
       },
-      "description": "The remediator's runs, and the guards that block them.",
+      "description": "The remediator's runs, and the checks that block them.",
       "editable": true,
       "graphTooltip": 1,
       "links": [
@@ -74,7 +74,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The remediator's --mode flag, which limits the mode of every policy.",
+          "description": "Whether the actions change etcd. With --mode=plan, every action is a dry run. Alert: EtcdRemediatorUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -84,17 +84,17 @@ data:
               "mappings": [
                 {
                   "options": {
+                    "0": {
+                      "color": "#009E73",
+                      "text": "enforce"
+                    },
+                    "0.5": {
+                      "color": "#3274D9",
+                      "text": "some dry runs"
+                    },
                     "1": {
                       "color": "#3274D9",
                       "text": "dry run"
-                    },
-                    "2": {
-                      "color": "#3274D9",
-                      "text": "approve"
-                    },
-                    "3": {
-                      "color": "#009E73",
-                      "text": "enforce"
                     }
                   },
                   "type": "value"
@@ -118,7 +118,7 @@ data:
           },
           "gridPos": {
             "h": 3,
-            "w": 6,
+            "w": 8,
             "x": 0,
             "y": 0
           },
@@ -147,7 +147,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max(\n  3 * etcdops_remediation_mode{mode=\"enforce\", }\n  or 2 * etcdops_remediation_mode{mode=\"approve\", }\n  or etcdops_remediation_mode{mode=\"plan\", }\n)",
+              "expr": "(min(etcdops_remediation_dry_run{cluster=~\"$clusters\", }) + max(etcdops_remediation_dry_run{cluster=~\"$clusters\", })) / 2",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -165,94 +165,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Time since the last heartbeat on the remediator replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "thresholds"
-              },
-              "decimals": 0,
-              "mappings": [
-                {
-                  "options": {
-                    "10000000000": {
-                      "color": "#F2CC0C",
-                      "text": "never"
-                    }
-                  },
-                  "type": "value"
-                }
-              ],
-              "noValue": "no remediator",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "text",
-                    "value": null
-                  },
-                  {
-                    "color": "#F2CC0C",
-                    "value": 1200
-                  }
-                ]
-              },
-              "unit": "s"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 3,
-            "w": 6,
-            "x": 6,
-            "y": 0
-          },
-          "id": 2,
-          "interval": "30s",
-          "options": {
-            "colorMode": "value",
-            "graphMode": "none",
-            "justifyMode": "center",
-            "orientation": "auto",
-            "percentChangeColorMode": "standard",
-            "reduceOptions": {
-              "calcs": [
-                "lastNotNull"
-              ],
-              "fields": "",
-              "values": false
-            },
-            "showPercentChange": false,
-            "textMode": "value",
-            "wideLayout": true
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "expr": "10000000000 * group(\n  etcdops_remediation_heartbeat_timestamp_seconds{} == 0\n  and on (cluster, job, namespace, instance) time() - instance:etcdops_heartbeat:timestamp > 2 * 600\n)\nor time() - min(etcdops_remediation_heartbeat_timestamp_seconds{} > 0)\nor 10000000000 * group(etcdops_remediation_heartbeat_timestamp_seconds{})",
-              "format": "time_series",
-              "instant": true,
-              "interval": "30s",
-              "legendFormat": "Last heartbeat",
-              "range": false,
-              "refId": "A"
-            }
-          ],
-          "title": "Last heartbeat",
-          "transparent": false,
-          "type": "stat"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "A paused replica runs no policies until an operator resumes it. Other replicas are not affected.",
+          "description": "A paused replica does not change the cluster until an operator resumes it. Other replicas are not affected.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -268,7 +181,7 @@ data:
                     },
                     "0.5": {
                       "color": "#F2CC0C",
-                      "text": "some replicas"
+                      "text": "partly"
                     },
                     "1": {
                       "color": "#F2CC0C",
@@ -296,11 +209,11 @@ data:
           },
           "gridPos": {
             "h": 3,
-            "w": 6,
-            "x": 12,
+            "w": 8,
+            "x": 8,
             "y": 0
           },
-          "id": 3,
+          "id": 2,
           "interval": "30s",
           "options": {
             "colorMode": "value",
@@ -325,7 +238,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(min(etcdops_remediation_paused{}) + max(etcdops_remediation_paused{})) / 2",
+              "expr": "(min(etcdops_remediation_paused{cluster=~\"$clusters\", }) + max(etcdops_remediation_paused{cluster=~\"$clusters\", })) / 2",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -343,7 +256,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of runs in progress. EtcdRemediationFailed fires if a run takes more than an hour.",
+          "description": "Number of runs in progress. EtcdRemediationFailed fires if a run takes more than 45 minutes.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -371,11 +284,11 @@ data:
           },
           "gridPos": {
             "h": 3,
-            "w": 6,
-            "x": 18,
+            "w": 8,
+            "x": 16,
             "y": 0
           },
-          "id": 4,
+          "id": 3,
           "interval": "30s",
           "options": {
             "colorMode": "value",
@@ -400,7 +313,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum(etcdops_remediation_in_progress{cluster=~\"$clusters\", }) or 0 * group(etcdops_remediation_paused{})",
+              "expr": "sum(etcdops_remediation_in_progress{cluster=~\"$clusters\", })",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -418,7 +331,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "State of each policy on each cluster. Policies with a firing alert are listed first. Refusals and remaining runs are based on the last 24 hours, not the calendar day.",
+          "description": "State of each action on each cluster. Blocked actions are listed first. Runs are counted over the last 24 hours. A success of recover_space fires EtcdRecoveredFromNoSpace.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -432,7 +345,7 @@ data:
                 "inspect": false,
                 "minWidth": 70
               },
-              "noValue": "no policies",
+              "noValue": "no actions",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -468,7 +381,7 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Policy"
+                  "options": "Action"
                 },
                 "properties": [
                   {
@@ -480,7 +393,7 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Alert"
+                  "options": "Mode"
                 },
                 "properties": [
                   {
@@ -497,11 +410,48 @@ data:
                         "options": {
                           "0": {
                             "color": "transparent",
-                            "text": "none"
+                            "text": "enforce"
+                          },
+                          "1": {
+                            "color": "#3274D9",
+                            "text": "dry run"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Blocked"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "0": {
+                            "color": "transparent",
+                            "text": "no"
                           },
                           "1": {
                             "color": "#F2CC0C",
-                            "text": "firing"
+                            "text": "blocked"
                           }
                         },
                         "type": "value"
@@ -537,20 +487,12 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Since last failure"
+                  "options": "Failures in a day"
                 },
                 "properties": [
                   {
-                    "id": "decimals",
-                    "value": 0
-                  },
-                  {
                     "id": "noValue",
                     "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "s"
                   }
                 ]
               },
@@ -565,76 +507,6 @@ data:
                     "value": "-"
                   }
                 ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Runs left today"
-                },
-                "properties": [
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "mappings",
-                    "value": [
-                      {
-                        "options": {
-                          "0": {
-                            "color": "#F2CC0C",
-                            "text": "none"
-                          }
-                        },
-                        "type": "value"
-                      }
-                    ]
-                  },
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Stopped"
-                },
-                "properties": [
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "mappings",
-                    "value": [
-                      {
-                        "options": {
-                          "0": {
-                            "color": "transparent",
-                            "text": "no"
-                          },
-                          "1": {
-                            "color": "#E02F44",
-                            "text": "no effect"
-                          }
-                        },
-                        "type": "value"
-                      }
-                    ]
-                  },
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
               }
             ]
           },
@@ -644,7 +516,7 @@ data:
             "x": 0,
             "y": 3
           },
-          "id": 5,
+          "id": 4,
           "interval": "30s",
           "options": {
             "cellHeight": "sm",
@@ -657,11 +529,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (cluster, policy) (etcdops_remediation_alert_firing{cluster=~\"$clusters\", })",
+              "expr": "min by (cluster, action) (etcdops_remediation_dry_run{cluster=~\"$clusters\", })",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Policies",
+              "legendFormat": "Actions",
               "range": false,
               "refId": "A"
             },
@@ -670,11 +542,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "time() - max by (cluster, policy) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=\"succeeded\", cluster=~\"$clusters\", } > 0\n)",
+              "expr": "max by (cluster, action) (etcdops_remediation_blocked{cluster=~\"$clusters\", } or 0 * etcdops_remediation_dry_run{cluster=~\"$clusters\", })",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Policies",
+              "legendFormat": "Actions",
               "range": false,
               "refId": "B"
             },
@@ -683,11 +555,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "time() - max by (cluster, policy) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=\"failed\", cluster=~\"$clusters\", } > 0\n)",
+              "expr": "time() - max by (cluster, action) (etcdops_remediation_last_success_timestamp_seconds{cluster=~\"$clusters\", } > 0)",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Policies",
+              "legendFormat": "Actions",
               "range": false,
               "refId": "C"
             },
@@ -696,11 +568,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "round(sum by (cluster, policy) (increase(etcdops_remediation_refused_total{guard!=\"election\", cluster=~\"$clusters\", }[1d])))",
+              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"failed\", cluster=~\"$clusters\", }[1d])))",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Policies",
+              "legendFormat": "Actions",
               "range": false,
               "refId": "D"
             },
@@ -709,29 +581,16 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "min by (cluster, policy) (etcdops_remediation_budget_remaining{cluster=~\"$clusters\", })",
+              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"refused\", cluster=~\"$clusters\", }[1d])))",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Policies",
+              "legendFormat": "Actions",
               "range": false,
               "refId": "E"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "expr": "max by (cluster, policy) (etcdops_remediation_breaker_open{cluster=~\"$clusters\", })",
-              "format": "table",
-              "instant": true,
-              "interval": "30s",
-              "legendFormat": "Policies",
-              "range": false,
-              "refId": "F"
             }
           ],
-          "title": "Policies",
+          "title": "Actions",
           "transformations": [
             {
               "id": "merge",
@@ -752,20 +611,18 @@ data:
                   "Value #C": 4,
                   "Value #D": 5,
                   "Value #E": 6,
-                  "Value #F": 7,
-                  "cluster": 0,
-                  "policy": 1
+                  "action": 1,
+                  "cluster": 0
                 },
                 "renameByName": {
-                  "Value": "Alert",
-                  "Value #A": "Alert",
-                  "Value #B": "Since last success",
-                  "Value #C": "Since last failure",
-                  "Value #D": "Refusals in a day",
-                  "Value #E": "Runs left today",
-                  "Value #F": "Stopped",
-                  "cluster": "Cluster",
-                  "policy": "Policy"
+                  "Value": "Mode",
+                  "Value #A": "Mode",
+                  "Value #B": "Blocked",
+                  "Value #C": "Since last success",
+                  "Value #D": "Failures in a day",
+                  "Value #E": "Refusals in a day",
+                  "action": "Action",
+                  "cluster": "Cluster"
                 }
               }
             },
@@ -786,7 +643,7 @@ data:
                 "sort": [
                   {
                     "desc": true,
-                    "field": "Alert"
+                    "field": "Blocked"
                   }
                 ]
               }
@@ -800,7 +657,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of runs by outcome. A planned run is a dry run that changed nothing. Refusals are shown in a separate graph. Alert: EtcdRemediationFailed.",
+          "description": "Number of runs by outcome. A planned run is a dry run that changed nothing. Alert: EtcdRemediationFailed.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -825,22 +682,7 @@ data:
               {
                 "matcher": {
                   "id": "byRegexp",
-                  "options": ".* (failed|interrupted)"
-                },
-                "properties": [
-                  {
-                    "id": "color",
-                    "value": {
-                      "fixedColor": "#E02F44",
-                      "mode": "fixed"
-                    }
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byRegexp",
-                  "options": ".* (planned|nothing_to_do|awaiting_approval)"
+                  "options": ".* (planned|nothing_to_do)"
                 },
                 "properties": [
                   {
@@ -855,7 +697,22 @@ data:
               {
                 "matcher": {
                   "id": "byRegexp",
-                  "options": ".* expired"
+                  "options": ".* failed"
+                },
+                "properties": [
+                  {
+                    "id": "color",
+                    "value": {
+                      "fixedColor": "#E02F44",
+                      "mode": "fixed"
+                    }
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byRegexp",
+                  "options": ".* refused"
                 },
                 "properties": [
                   {
@@ -890,7 +747,7 @@ data:
             "x": 0,
             "y": 11
           },
-          "id": 6,
+          "id": 5,
           "interval": "30s",
           "maxDataPoints": 100,
           "options": {
@@ -915,11 +772,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (cluster, policy, outcome) (\n  etcdops_remediation_runs_total{outcome!=\"refused\", cluster=~\"$clusters\", } - etcdops_remediation_runs_total{outcome!=\"refused\", cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "expr": "sum by (cluster, action, outcome) (\n  etcdops_remediation_runs_total{cluster=~\"$clusters\", } - etcdops_remediation_runs_total{cluster=~\"$clusters\", } offset $__interval > 0\n)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
-              "legendFormat": "{{cluster}} {{policy}} {{outcome}}",
+              "legendFormat": "{{cluster}} {{action}} {{outcome}}",
               "range": true,
               "refId": "A"
             }
@@ -933,26 +790,30 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of refused runs by guard. The election guard is excluded because standby replicas count a refusal whenever they leave an alert to the leader. EtcdRemediationBlocked fires if a refusal persists.",
+          "description": "Actions that are due, and the check that blocks each. Waiting for a window, a cooldown, or the end of NOSPACE is normal. Otherwise, EtcdRemediationBlocked fires if an action stays blocked.",
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-classic"
+                "fixedColor": "#8E8E8E",
+                "mode": "fixed"
               },
               "custom": {
-                "drawStyle": "bars",
-                "fillOpacity": 70,
-                "lineWidth": 2,
-                "showPoints": "never",
-                "stacking": {
-                  "group": "A",
-                  "mode": "normal"
-                }
+                "fillOpacity": 100,
+                "lineWidth": 0
               },
-              "decimals": 0,
-              "min": 0,
-              "noValue": "no refusals",
-              "unit": "short"
+              "mappings": [
+                {
+                  "options": {
+                    "1": {
+                      "color": "#F2CC0C",
+                      "text": "blocked"
+                    }
+                  },
+                  "type": "value"
+                }
+              ],
+              "noValue": "nothing is blocked",
+              "unit": "none"
             },
             "overrides": [
     
@@ -964,23 +825,24 @@ data:
             "x": 12,
             "y": 11
           },
-          "id": 7,
+          "id": 6,
           "interval": "30s",
-          "maxDataPoints": 100,
           "options": {
+            "alignValue": "left",
             "legend": {
               "calcs": [
-                "sum"
+    
               ],
-              "displayMode": "table",
-              "placement": "right",
-              "showLegend": true,
-              "sortBy": "Total",
-              "sortDesc": true
+              "displayMode": "list",
+              "placement": "bottom",
+              "showLegend": false
             },
+            "mergeValues": true,
+            "rowHeight": 0.8,
+            "showValue": "auto",
             "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
+              "mode": "single",
+              "sort": "none"
             }
           },
           "targets": [
@@ -989,18 +851,18 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (cluster, policy, guard) (\n  etcdops_remediation_refused_total{guard!=\"election\", cluster=~\"$clusters\", } - etcdops_remediation_refused_total{guard!=\"election\", cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "expr": "max by (cluster, action, check) (etcdops_remediation_blocked{cluster=~\"$clusters\", })",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
-              "legendFormat": "{{cluster}} {{policy}} {{guard}}",
+              "legendFormat": "{{cluster}} {{action}} {{check}}",
               "range": true,
               "refId": "A"
             }
           ],
-          "title": "Refusals by guard",
+          "title": "Blocked actions",
           "transparent": false,
-          "type": "timeseries"
+          "type": "state-timeline"
         },
         {
           "datasource": {
@@ -1049,7 +911,7 @@ data:
             "x": 0,
             "y": 17
           },
-          "id": 8,
+          "id": 7,
           "interval": "30s",
           "options": {
             "legend": {
@@ -1120,7 +982,7 @@ data:
             "label": "Clusters",
             "multi": true,
             "name": "clusters",
-            "query": "label_values(etcdops_remediation_budget_remaining, cluster)",
+            "query": "label_values(etcdops_remediation_paused, cluster)",
             "refresh": 2,
             "regex": "",
             "sort": 1,

@@ -50,6 +50,7 @@ quotaSurgeFrom: 0.35
 quotaSurgeMinutes: 50
 quotaWarningHours: 24
 quotaWarningUsed: 0.75
+recoveredMinutes: 30
 repeatedRecoveries: 3
 requestSlow: 0.15
 roundTripSlow: 0.15
@@ -60,7 +61,6 @@ slowRequestsShare: 0.05
 slowWatchers: 100
 slowWatchersLeast: 10
 slowWatchersShare: 0.1
-triggerRepeatSeconds: 600
 typicalFsyncSlow: 0.13
 typicalRequestSlow: 0.25
 watchersFactor: 1.5
