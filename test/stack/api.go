@@ -180,9 +180,9 @@ type Entry struct {
 	// These fields describe a step.
 	Step        string `json:"step"`
 	Member      string `json:"member"`
-	BeforeBytes int64  `json:"before_bytes"`
-	AfterBytes  int64  `json:"after_bytes"`
-	Keys        int64  `json:"keys"`
+	BeforeBytes int64  `json:"before_bytes,string"`
+	AfterBytes  int64  `json:"after_bytes,string"`
+	Keys        int64  `json:"keys,string"`
 }
 
 // Runs returns the runs that the remediator has finished, oldest first. The remediator does not log a

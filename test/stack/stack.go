@@ -193,8 +193,12 @@ func (o *output) String() string {
 	return o.text.String()
 }
 
-// listenAddress matches the log line in which the exporter-toolkit reports the listen address.
-var listenAddress = regexp.MustCompile(`Listening on"?,?.*address"?[=:]"?([^\s",}]+)`)
+// listenLine matches the log line in which the exporter-toolkit reports the listen address, and
+// listenAddress matches that address. In JSON, it may precede the message.
+var (
+	listenLine    = regexp.MustCompile(`.*Listening on.*\n`)
+	listenAddress = regexp.MustCompile(`address"?[=:]"?([^\s",}]+)`)
+)
 
 // Build builds the named commands from cmd/ and writes the binaries to dir.
 func Build(root, dir string, programs ...string) error {
@@ -254,7 +258,7 @@ func StartProgram(ctx context.Context, binary string, args ...string) (*Program,
 	}
 
 	err = Await(ctx, startTimeout, p.Name+" is listening", func() error {
-		found := listenAddress.FindStringSubmatch(p.Log())
+		found := listenAddress.FindStringSubmatch(listenLine.FindString(p.Log()))
 		if found == nil {
 			return errors.New(p.Log())
 		}
