@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -186,27 +187,22 @@ func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
 // TestInstallationWithAlerts checks a single member with Prometheus, Alertmanager, and a remediator.
 func TestInstallationWithAlerts(t *testing.T) {
 	t.Parallel()
-	s, err := stack.Start(t.Context(), stack.Options{
-		Root:           repositoryRoot,
-		Lab:            lab.Options{Members: 1},
-		RepeatInterval: stack.ShippedRepeat,
-	})
+	s, err := stack.Start(t.Context(), stack.Options{Root: repositoryRoot, Lab: lab.Options{Members: 1}})
 	if errors.As(err, new(*stack.NoToolError)) {
 		need.Tool(t, err)
 	}
 	must(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 
-	// The command itself waits for the rules and the first heartbeat.
+	// The command itself waits for the rules.
 	flags := []string{
 		"--exporter=" + s.Exporter.URL,
 		"--remediator=" + s.Remediator.URL,
 		"--prometheus.url=" + s.Prometheus.URL,
 	}
 	check(t, checkInstallation(t, append(flags, "--node=127.0.0.1"), 0,
-		"ok scrapes", "ok remediator", "ok mode enforce", "ok heartbeat", "ok rules"))
+		"ok scrapes", "ok remediator", "ok mode enforce", "ok rules"))
 
-	awaitInstallation(t, flags, 0, "not watched policies .* would be refused")
 	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1,
 		`FAILED remediator receives no alerts.*\(127.0.0.1\)`,
 		`FAILED remediator missing from .*\(192.0.2.1\)`,
@@ -218,23 +214,27 @@ func TestInstallationWithAlerts(t *testing.T) {
 	// A second remediator runs in the default mode and is unknown to Alertmanager.
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "token"), "0123456789abcdef0123456789abcdef")
-	write(t, filepath.Join(dir, "etcdops.yml"), `clusters: [{name: lab, endpoints: ['http://127.0.0.1:1']}]
-remediation: {state_dir: state, bearer_token_file: token, policies: [{name: reclaim, action: defrag, clusters: [lab]}]}`)
-	other, err := stack.StartProgram(t.Context(), filepath.Join(repositoryRoot, "bin", "etcd_remediator"), "serve",
-		"--config.file="+filepath.Join(dir, "etcdops.yml"), "--web.listen-address=127.0.0.1:0")
+	file := filepath.Join(dir, "etcdops.yml")
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	write(t, file, fmt.Sprintf(`clusters: [{name: lab, endpoints: [%q]}]
+remediation: {state_dir: state, bearer_token_file: token, actions: {defrag: {}}}`, l.Endpoints()[0]))
+
+	program := filepath.Join(repositoryRoot, "bin", "etcd_remediator")
+	other, err := stack.StartProgram(t.Context(), program, "serve", "--config.file="+file, "--web.listen-address=127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { check(t, other.Stop()) })
 
 	alone := []string{"--remediator=" + other.URL}
 	remediator := &exporter{Program: other, client: http.DefaultClient}
-	awaitInstallation(t, alone, 0, "not watched mode plan", "unknown heartbeat none received yet")
+	awaitInstallation(t, alone, 0, "not watched mode plan", "unknown webhook no notification yet")
 
 	_, err = remediator.request(t.Context(), http.MethodPost, "/api/v1/alerts", "Authorization", "Bearer wrong")
 	must(t, err)
-	_, err = remediator.request(t.Context(), http.MethodPost, "/-/pause",
-		"Authorization", "Bearer 0123456789abcdef0123456789abcdef", "Content-Type", "application/json")
-	must(t, err)
-	awaitInstallation(t, alone, 1, "not watched mode paused", "FAILED heartbeat .*rejected")
+	must(t, exec.CommandContext(t.Context(), program, "pause", "--config.file="+file).Run())
+	awaitInstallation(t, alone, 1, "not watched mode paused", "FAILED webhook .*rejected")
+
+	must(t, l.Member(0).Kill())
+	awaitInstallation(t, alone, 1, "FAILED actions the remediator cannot reach cluster lab")
 
 	must(t, s.RemoveRemediator(t.Context()))
 	awaitInstallation(t, flags, 1,

@@ -226,7 +226,7 @@ func TestStatusNoSpace(t *testing.T) {
 	_, err = client.Delete(t.Context(), "/lab/fill/", clientv3.WithPrefix())
 	must(t, err, stack.Build(repositoryRoot, dir, "etcd_remediator"))
 
-	shell := exec.CommandContext(t.Context(), "/bin/sh", "-c", command[1]+" --yes --accept-unknown-disk")
+	shell := exec.CommandContext(t.Context(), "/bin/sh", "-c", command[1]+" --yes")
 	shell.Env = []string{"PATH=" + dir}
 	if output, err := shell.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)

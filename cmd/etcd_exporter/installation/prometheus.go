@@ -49,15 +49,16 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 	}
 
 	var loaded, failing, waiting int
-	var hasHeartbeat bool
+	var hasRemediation bool
 	for _, group := range response.Data.Groups {
 		if !strings.HasPrefix(group.Name, "etcdops-") {
 			continue
 		}
 
+		hasRemediation = hasRemediation || group.Name == "etcdops-remediation"
+
 		for _, rule := range group.Rules {
 			loaded++
-			hasHeartbeat = hasHeartbeat || rule.Name == "EtcdRemediationHeartbeat"
 
 			switch {
 			case rule.Health == "err":
@@ -72,7 +73,7 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 	switch {
 	case loaded == 0:
 		r.add(failed, "rules", "Prometheus has no etcdops-* rule groups", advice)
-	case o.Remediator != nil && !hasHeartbeat:
+	case o.Remediator != nil && !hasRemediation:
 		r.add(failed, "rules", "Prometheus has not loaded the remediation rules", advice)
 	case failing > 0: // already reported
 	case waiting > 0:

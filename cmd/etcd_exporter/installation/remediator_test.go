@@ -3,7 +3,7 @@
 package installation
 
 import (
-	"strconv"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,63 +12,75 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// TestMissingHeartbeatsAndScrapes covers missing heartbeats and scrapes, which would take too long to test end to end.
-func TestMissingHeartbeatsAndScrapes(t *testing.T) {
-	const heartbeat = "etcdops_remediation_heartbeat_timestamp_seconds"
-
-	now := time.Unix(10000, 0)
-	ago := func(d time.Duration) string {
-		return strconv.FormatInt(now.Add(-d).Unix(), 10)
-	}
+// TestFindings covers states that would take too long to reach end to end.
+func TestFindings(t *testing.T) {
+	const (
+		blocked  = "etcdops_remediation_blocked"
+		dryRun   = "etcdops_remediation_dry_run"
+		requests = "etcdops_remediation_webhook_requests_total"
+	)
 
 	tests := []struct {
 		name   string
 		check  func(*report, *process)
-		gauges map[string]string
-		want   outcome
+		metric string
+		series []string
+		want   []outcome
 	}{
 		{
-			name:   "no heartbeat yet after a recent restart",
-			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": ago(11 * time.Minute)},
-			want:   pending,
+			name:   "one action is a dry run",
+			check:  (*report).checkMode,
+			metric: dryRun,
+			series: []string{`{action="defrag"} 0`, `{action="recover_space"} 1`},
+			want:   []outcome{ok},
 		},
 		{
-			name:   "no heartbeat and an unknown start time",
-			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "0"},
-			want:   pending,
+			name:   "no action is on",
+			check:  (*report).checkMode,
+			metric: dryRun,
+			want:   []outcome{notMonitored},
 		},
 		{
-			name:   "never notified",
-			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": ago(21 * time.Minute)},
-			want:   failed,
+			name:   "normal waits",
+			check:  (*report).checkBlocked,
+			metric: blocked,
+			series: []string{`{action="defrag",check="stable"} 1`, `{action="compact",check="cooldown"} 1`},
 		},
 		{
-			name:   "last heartbeat was just over one repeat interval ago",
-			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: ago(11 * time.Minute)},
-			want:   ok,
+			name:   "a refusal",
+			check:  (*report).checkBlocked,
+			metric: blocked,
+			series: []string{`{action="defrag",check="voters"} 1`},
+			want:   []outcome{notMonitored},
 		},
 		{
-			name:   "no longer notified",
-			check:  (*report).checkHeartbeat,
-			gauges: map[string]string{heartbeat: ago(21 * time.Minute)},
-			want:   failed,
+			name:   "an invalid configuration is reported once",
+			check:  (*report).checkBlocked,
+			metric: blocked,
+			series: []string{`{action="defrag",check="config"} 1`, `{action="compact",check="config"} 1`},
+			want:   []outcome{failed},
+		},
+		{
+			name:   "some notifications were accepted",
+			check:  (*report).checkWebhook,
+			metric: requests,
+			series: []string{`{code="200"} 1`, `{code="401"} 1`},
+			want:   []outcome{ok},
 		},
 		{
 			name:   "no longer scraped",
 			check:  (*report).checkScrapes,
-			gauges: map[string]string{"etcdops_exporter_last_scrape_timestamp_seconds": ago(6 * time.Minute)},
-			want:   failed,
+			metric: "etcdops_exporter_last_scrape_timestamp_seconds",
+			series: []string{" 9640"}, // six minutes ago
+			want:   []outcome{failed},
 		},
 	}
 
 	for _, test := range tests {
 		var text strings.Builder
-		for name, value := range test.gauges {
-			text.WriteString("# TYPE " + name + " gauge\n" + name + " " + value + "\n")
+		text.WriteString("# TYPE " + test.metric + " gauge\n")
+		for _, series := range test.series {
+			text.WriteString(test.metric + series + "\n")
 		}
 
 		parser := expfmt.NewTextParser(model.UTF8Validation)
@@ -78,9 +90,9 @@ func TestMissingHeartbeatsAndScrapes(t *testing.T) {
 		}
 
 		var r report
-		test.check(&r, &process{metrics: metrics{families: families, now: now}})
-		if len(r) != 1 || r[0].outcome != test.want {
-			t.Errorf("%s: got %+v, want one finding that is %s", test.name, r, test.want)
+		test.check(&r, &process{metrics: metrics{families: families, now: time.Unix(10000, 0)}})
+		if !slices.EqualFunc(r, test.want, func(f finding, want outcome) bool { return f.outcome == want }) {
+			t.Errorf("%s: got %+v, want %v", test.name, r, test.want)
 		}
 	}
 }
