@@ -126,7 +126,6 @@ linters:
           files:
             - "${config-path}/**"
             - "!${config-path}/remediate/**"
-            - "!${config-path}/cmd/etcd_remediator/app/**"
             - "!${config-path}/internal/etcd/mutate/**"
             - "!${config-path}/test/**"
           deny:

@@ -3,78 +3,197 @@
 package remediate
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// LoginNeedsQuorum is the explanation given when a login times out during a rescue.
-const LoginNeedsQuorum = "a login with a password needs a quorum; " +
-	"use a client certificate whose common name is a user with the root role, or copy the member's data directory"
+const (
+	// rescueDirectory is the directory for rescue snapshots in the state directory.
+	rescueDirectory = "rescue"
+	// rescuesToKeep is how many of the newest rescue snapshots are kept; see deleteOldRescues.
+	rescuesToKeep = 3
+)
 
-// IsRescue reports whether the run takes a snapshot because the cluster has lost quorum.
-func (c *RunContext) IsRescue() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
-
-// IsRescueOnly reports whether the run is limited to taking a rescue snapshot and therefore has nothing to do
-// while the cluster has quorum.
-func (c *RunContext) IsRescueOnly() bool {
-	forQuorumLoss := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
-	return forQuorumLoss || c.Policy.IsRescueOnly()
-}
-
-// NeedsRescue reports whether the policy takes snapshots and a member is responding but has lost quorum.
-func (c *RunContext) NeedsRescue() bool {
-	return c.Policy.Action == config.ActionSnapshot && len(c.Observation.Survivors()) > 0
-}
-
-// RescueDirectory returns the directory for rescue snapshots. It prefers the policy's store and falls back to
-// c.DefaultRescueDirectory if there is no store or the store is not writable. The directory may not exist yet.
-// The result is empty if neither is configured.
-func (c *RunContext) RescueDirectory() string {
-	store := c.SnapshotStore()
-	if store == nil {
-		return c.DefaultRescueDirectory
+// planRescue plans a snapshot of a cluster that has lost its quorum.
+func (s *snapshot) planRescue(ctx context.Context) error {
+	// A manual run prefers its store, but falls back to the state directory.
+	s.parent = s.store().Path
+	isUsable := s.isManual() && s.parent != "" && unix.Access(existingAncestor(s.parent), unix.W_OK) == nil
+	if !isUsable && s.BackupPath == "" {
+		s.parent, s.subdirectory = s.Settings.StateDir, rescueDirectory
 	}
 
-	dir := store.Config.Directory()
-	writable := unix.Access(ExistingAncestor(dir), unix.W_OK) == nil
-	if !writable && c.DefaultRescueDirectory != "" {
-		return c.DefaultRescueDirectory
+	var revisions []string
+	for _, m := range s.survivors {
+		revisions = append(revisions, fmt.Sprintf("%s has revision %d", m.DisplayName(), m.Status.Revision))
 	}
-	return dir
+	s.report.Observed = "no member can serve a linearizable read, so the quorum is lost: " + strings.Join(revisions, ", ")
+
+	newest := s.survivors[0]
+	if file := s.findRescue(ctx, newest); file != "" {
+		s.report.Reason = "the newest data is already in the verified rescue snapshot " + file
+		return nil
+	}
+
+	s.allow(fmt.Sprintf("write a rescue snapshot of the member with the newest data to %s and verify it", s.directory()))
+	s.allow(fmt.Sprintf("delete old rescue snapshots, keeping at least the newest %d and the first of the outage", rescuesToKeep))
+
+	if err := checkRoomForRescue(s.directory(), newest.Status.DBSize); err != nil {
+		return Refuse("store", "%v", err)
+	}
+	return nil
 }
 
-// ExistingAncestor returns dir if it exists, and otherwise its nearest existing ancestor.
-func ExistingAncestor(dir string) string {
-	for errors.Is(unix.Access(dir, unix.F_OK), fs.ErrNotExist) && dir != filepath.Dir(dir) {
-		dir = filepath.Dir(dir)
-	}
-	return dir
+// checkRoomForRescue returns an error unless a snapshot leaves enough room for a survivor that shares the disk. The
+// survivor needs space for two files of its write-ahead log, and for any database that a new leader sends it.
+func checkRoomForRescue(dir string, size int64) error {
+	const twoWALFiles = 128e6
+	return checkDirectory(existingAncestor(dir), 2*size, twoWALFiles)
 }
 
-// noSnapshotSourceError explains why no member can provide a snapshot.
-func noSnapshotSourceError(o *etcd.Observation) error {
-	for _, e := range o.Endpoints {
-		if etcd.IsLoginTimeout(e.StatusErr) {
-			return refusePlan("cannot authenticate to %s: %s", e.URL, LoginNeedsQuorum)
+// checkRescueDirectory refuses if serve could not write a rescue snapshot now.
+func checkRescueDirectory(_ context.Context, r *run, _ *Step) error {
+	m, _ := r.observation.MemberForReads()
+	return checkRoomForRescue(filepath.Join(r.Settings.StateDir, rescueDirectory), m.Status.DBSize)
+}
+
+// rescue writes a snapshot of the survivor with the newest data. If that fails, it tries the next one.
+func (s *snapshot) rescue(ctx context.Context, dir *os.Root) error {
+	var firstErr error
+
+	for _, m := range s.survivors {
+		if firstErr != nil {
+			if file := s.findRescue(ctx, m); file != "" {
+				return fmt.Errorf("%w; the data of %s is already in %s", firstErr, m.DisplayName(), file)
+			}
+			s.warn("survivors", "another member may have newer data: "+firstErr.Error())
+		}
+
+		file := s.newRescueFile(m)
+		err := s.write(ctx, dir, file.name, m)
+		if err == nil {
+			s.cluster.verifiedRescue.Store(filepath.Join(s.directory(), file.name))
+			s.deleteOldRescues(dir, file)
+			return nil
+		}
+		firstErr = cmp.Or(firstErr, err)
+	}
+	return firstErr
+}
+
+// rescueFile is a rescue snapshot. Its name contains everything needed to detect duplicates and to limit the number of
+// files, so both keep working even if the remediator's state is lost.
+type rescueFile struct {
+	name      string
+	time      time.Time
+	clusterID string // in hex
+	revision  int64
+	index     uint64 // applied raft index; unlike the revision, it reflects lease, user, and member changes
+}
+
+// newRescueFile describes the file for a snapshot of survivor m taken now. It does not create the file.
+func (s *snapshot) newRescueFile(m etcd.MemberState) rescueFile {
+	f := rescueFile{
+		time:      time.Now().UTC().Truncate(time.Second),
+		clusterID: etcd.FormatID(m.Status.ClusterID),
+		revision:  m.Status.Revision,
+		index:     m.Status.RaftAppliedIndex,
+	}
+	f.name = fmt.Sprintf("%s-rescue-%s-%s-rev%d-index%d.db",
+		s.cluster.Config.Name, f.time.Format(timeLayout), f.clusterID, f.revision, f.index)
+	return f
+}
+
+// rescueNamePattern captures the cluster name, time, cluster ID, revision, and raft index from a file name.
+var rescueNamePattern = regexp.MustCompile(`^(.*)-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
+
+// rescueFiles returns the cluster's rescue snapshots, oldest first.
+func (s *snapshot) rescueFiles() (files []rescueFile) {
+	entries, _ := os.ReadDir(s.directory()) // checkRoomForRescue reports an unusable directory
+
+	for _, entry := range entries {
+		parts := rescueNamePattern.FindStringSubmatch(entry.Name())
+		if parts == nil || parts[1] != s.cluster.Config.Name || !entry.Type().IsRegular() {
+			continue
+		}
+
+		taken, timeErr := time.Parse(timeLayout, parts[2])
+		revision, revisionErr := strconv.ParseInt(parts[4], 10, 64)
+		index, indexErr := strconv.ParseUint(parts[5], 10, 64)
+		if errors.Join(timeErr, revisionErr, indexErr) == nil {
+			files = append(files, rescueFile{name: entry.Name(), time: taken, clusterID: parts[3], revision: revision, index: index})
 		}
 	}
 
-	reasons := []string{
-		"no member is responding to status requests " +
-			"(if a member was restarted without a quorum, stop it and copy its member/snap/db file)",
-	}
-	for _, e := range o.Endpoints {
-		if e.StatusErr != nil {
-			reasons = append(reasons, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
+	slices.SortFunc(files, func(a, b rescueFile) int { return cmp.Or(a.time.Compare(b.time), cmp.Compare(a.index, b.index)) })
+	return files
+}
+
+// findRescue returns the path of a valid rescue snapshot that holds a survivor's current data, or "" if there is none.
+func (s *snapshot) findRescue(ctx context.Context, m etcd.MemberState) string {
+	wanted := s.newRescueFile(m)
+
+	for _, f := range s.rescueFiles() {
+		if f.clusterID != wanted.clusterID || f.revision != wanted.revision || f.index != wanted.index {
+			continue
+		}
+
+		// The action stays due throughout the outage, so do not read the same file again every time.
+		file := filepath.Join(s.directory(), f.name)
+		if s.cluster.verifiedRescue.Load() == file {
+			return file
+		}
+		if verification, err := backup.VerifyFile(ctx, file, "", nil); err == nil && verification.Valid() {
+			s.cluster.verifiedRescue.Store(file)
+			return file
 		}
 	}
-	return refusePlan("%s", strings.Join(reasons, "; "))
+	return ""
+}
+
+// deleteOldRescues deletes all rescue snapshots except the newest rescuesToKeep and the first of the outage. It also
+// keeps the first snapshot of the last 24 hours, in case a repair attempt briefly restored the quorum or the remediator
+// was restarted. A failure is only a warning.
+//
+// A manual run does not know when the outage began, so it keeps the oldest file instead. It also keeps files with other
+// cluster IDs because all clusters have the same name when there is no configuration file.
+func (s *snapshot) deleteOldRescues(dir *os.Root, written rescueFile) {
+	older := slices.DeleteFunc(s.rescueFiles(), func(f rescueFile) bool {
+		otherCluster := s.isManual() && f.clusterID != written.clusterID
+		return f.name == written.name || otherCluster
+	})
+
+	firstSince := func(t time.Time) int {
+		return slices.IndexFunc(older, func(f rescueFile) bool { return !f.time.Before(t.Truncate(time.Second)) })
+	}
+	firstOfOutage := firstSince(s.QuorumLostAt)
+	firstOfDay := firstSince(written.time.Add(-24 * time.Hour))
+
+	for i, f := range older {
+		isRecent := len(older)-i < rescuesToKeep // the new file counts toward the limit
+		if isRecent || i == firstOfOutage || i == firstOfDay {
+			continue
+		}
+
+		if err := dir.Remove(f.name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			s.warn("store", "cannot delete an old rescue snapshot: "+err.Error())
+		} else {
+			s.log.Info("old rescue snapshot deleted", "file", filepath.Join(s.directory(), f.name))
+		}
+	}
 }

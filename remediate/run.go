@@ -1,176 +1,391 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// Package remediate plans and runs the remediator's actions on one etcd cluster.
+//
+// An action is two plain functions: one plans and sets the run's limits, and the other follows the runbook.
+// Every change to etcd passes through run.do, which observes the cluster again and runs the checks in
+// checks.go. Every step follows from the current state of the cluster and is safe to repeat.
 package remediate
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/etcd/mutate"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// Outcome is the result of a run.
-type Outcome string
-
-// The outcomes of a run. A run in progress has an empty outcome.
 const (
-	Succeeded        Outcome = "succeeded"
-	Failed           Outcome = "failed"
-	Refused          Outcome = "refused"
-	Planned          Outcome = "planned"
-	NothingToDo      Outcome = "nothing_to_do"
-	Interrupted      Outcome = "interrupted"
-	AwaitingApproval Outcome = "awaiting_approval"
-	Expired          Outcome = "expired"
+	// maxRunTime limits a run, counted from the end of its initial waits.
+	maxRunTime = time.Hour
+	// maxLockWait is how long a manual run waits for another process to finish its maintenance.
+	maxLockWait = 15 * time.Minute
+	// progressInterval is how often a long step or wait tells an operator that it is still going on.
+	progressInterval = 10 * time.Second
 )
 
-// Outcomes lists all outcomes so that their metrics can be initialized.
-var Outcomes = []Outcome{Succeeded, Failed, Refused, Planned, NothingToDo, Interrupted, AwaitingApproval, Expired}
+// errNoAlarm ends a recovery that is not needed, or no longer needed.
+var errNoAlarm = errors.New("there is no NOSPACE alarm")
 
-// The kinds of triggers.
-const (
-	TriggerAlert  = "alert"
-	TriggerManual = "hand"
-)
+// Request describes a run.
+type Request struct {
+	Action   string // one of the config.Action constants
+	Trigger  string // why the run was started, such as the name of an alert
+	Settings config.Remediation
+	DryRun   bool
+	Command  Command // for the commands that messages suggest
 
-// Trigger describes what started a run.
-type Trigger struct {
-	Kind        string `json:"kind"`
-	Alert       string `json:"alert"`
-	Fingerprint string `json:"fingerprint"`
-	By          string `json:"by,omitempty"` // who started a manual run or approved the plan
+	// Operator is the person who started the run, or nil if serve did.
+	Operator Operator
+	// BackupPath, if set, is the directory for a manual snapshot.
+	BackupPath string
 
-	FiringSince time.Time `json:"firing_since,omitzero"` // time of the first notification since the alert last resolved
+	// Permit, if set, is called before every change to etcd. It returns a *Refusal to stop the run.
+	Permit func(context.Context, *etcd.Observation) error
+	// QuorumLostAt is when the outage that a rescue is for began, or zero if that is unknown.
+	QuorumLostAt time.Time
 }
 
-// The verdicts of a guard.
-const (
-	VerdictAllow  = "allow"
-	VerdictRefuse = "refuse"
-	VerdictError  = "error" // the guard could not be evaluated, which counts as a refusal
-)
-
-// Verdict is the result of one guard.
-type Verdict struct {
-	Guard      string        `json:"guard"`
-	Verdict    string        `json:"verdict"`
-	Reason     string        `json:"reason"`            // for VerdictAllow, an optional warning
-	RetryAfter time.Duration `json:"ends_ns,omitempty"` // time until the refusal may clear; 0 if unknown
+// Operator is a person at a terminal, or a cron job.
+type Operator interface {
+	// Confirm shows the plan and reports whether to carry it out.
+	Confirm(*Report) bool
+	// Tell shows one line of progress.
+	Tell(line string)
 }
 
-// Run is one execution of an action on one cluster. Runs are stored and shown by the API.
-type Run struct {
-	ID          string    `json:"id"`
-	Cluster     string    `json:"cluster"`
-	Policy      string    `json:"policy"` // empty for a manual run with the action's defaults
-	Action      string    `json:"action"`
-	Mode        string    `json:"mode"`
-	Trigger     Trigger   `json:"trigger"`
-	AcceptedAt  time.Time `json:"accepted_at"`
-	StartedAt   time.Time `json:"started_at,omitzero"`
-	FinishedAt  time.Time `json:"finished_at,omitzero"`
-	Outcome     Outcome   `json:"outcome"`
-	Interrupted bool      `json:"interrupted"`
-	Reason      string    `json:"reason"`
-	Plan        *Plan     `json:"plan,omitempty"`
-	Warnings    []string  `json:"warnings,omitempty"`
-	Verdicts    []Verdict `json:"guards"`
-	Steps       []*Step   `json:"steps"`
+// run holds the state of one run.
+type run struct {
+	Request
+	cluster *Cluster
+	log     *slog.Logger
+	report  *Report
+	checks  []check
 
-	// Progress describes the current step. It is set only in API responses.
-	Progress string `json:"progress,omitempty"`
+	observation *etcd.Observation // the newest one
+	lock        *mutate.Lock      // held during maintenance
+	toldAt      time.Time         // when progress was last reported
+	announced   int               // how many of report.Checks have been shown or logged
 
-	// RefusedBy is the name of the guard that refused the run.
-	RefusedBy string `json:"-"`
-	// RetryAfter is the time until the refusal may clear, or 0 if that is unknown.
-	RetryAfter time.Duration `json:"-"`
-	// StepRejected is set if a defragmentation failed with an error that is not transient.
-	StepRejected bool `json:"-"`
-	// StalledFingerprint is the cluster's Fingerprint after a recovery failed to free enough space. The
-	// recovery is not worth retrying until the fingerprint changes.
-	StalledFingerprint string `json:"-"`
+	// Planning sets these limits, along with report.MaxEvents.
+	planned   []*Step // examples of the steps that the run may take
+	clusterID uint64
+	prefix    string        // of the events
+	minAge    time.Duration // a manual run first waits until it knows a revision that is this old
 
-	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
-	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // approval deadline
-	Waited         time.Duration `json:"waited_ns,omitempty"` // time that does not count toward max_duration
+	longestPause time.Duration   // of this run's defragmentations
+	compactedOn  map[uint64]bool // the members that have finished this run's last compaction, by ID
 }
 
-// BudgetKey identifies the cooldown and the budget that the run counts toward; see config.Policy.BudgetKey.
-func (r *Run) BudgetKey() string { return config.Policy{Name: r.Policy, Action: r.Action}.BudgetKey() }
+// Run plans an action and, unless it is a dry run or the operator declines, carries it out. Canceling ctx stops
+// the run after the current request. If the cause of the cancellation is a *Refusal, the outcome is Refused.
+func (c *Cluster) Run(ctx context.Context, request Request) *Report {
+	r := c.newRun(request)
 
-// Ended reports whether the run has a final outcome.
-func (r *Run) Ended() bool { return r.Outcome != "" && r.Outcome != AwaitingApproval }
+	if r.isManual() { // in serve, the loop does this
+		ctx, stop := context.WithCancel(ctx)
+		var observing sync.WaitGroup
+		defer observing.Wait()
+		defer stop()
 
-// HasStartedChanges reports whether the run has started any step other than a wait, including a snapshot. Only
-// such runs can count toward the cooldown and the budget.
-func (r *Run) HasStartedChanges() bool {
-	for _, s := range r.Steps {
-		if !s.StartedAt.IsZero() && s.Action != StepWait {
-			return true
-		}
+		observing.Go(func() {
+			for timeutil.Sleep(ctx, ObserveInterval) == nil {
+				c.Observe(ctx)
+			}
+		})
 	}
-	return false
+
+	r.report.finish(r.planAndExecute(ctx))
+	return r.report
 }
 
-// Reclaimed returns the number of bytes by which the run has shrunk the databases.
-func (r *Run) Reclaimed() int64 {
-	var sum int64
-	for _, s := range r.Steps {
-		if s.Action == StepDefrag && s.Succeeded() {
-			sum += max(s.BeforeBytes-s.AfterBytes, 0)
-		}
+func (c *Cluster) newRun(request Request) *run {
+	r := &run{
+		Request: request,
+		cluster: c,
+		log:     c.log.With("action", request.Action),
+		report:  &Report{Cluster: c.Config.Name, Action: request.Action, Trigger: request.Trigger, StartedAt: time.Now()},
 	}
-	return sum
-}
 
-// EstimatedReclaimBytes returns the number of bytes that the started steps were expected to reclaim.
-func (r *Run) EstimatedReclaimBytes() int64 {
-	var sum int64
-	for _, s := range r.Steps {
-		if !s.StartedAt.IsZero() {
-			sum += s.EstimatedReclaimBytes
-		}
+	switch {
+	case IsMaintenance(r.Action):
+		r.checks = maintenanceChecks()
+	case r.endsAlarm():
+		r.checks = noSpaceChecks()
 	}
-	return sum
+	return r
 }
 
-// Pruned returns the number of keys that the run has deleted.
-func (r *Run) Pruned() int64 {
-	var sum int64
-	for _, s := range r.Steps {
-		hasRun := !s.StartedAt.IsZero() && !s.FinishedAt.IsZero()
-		if s.Action == StepPrune && hasRun {
-			sum += s.Keys
-		}
+// IsMaintenance reports whether an action is routine maintenance, as opposed to a snapshot or the response to
+// an outage.
+func IsMaintenance(action string) bool {
+	return action == config.ActionPruneEvents || action == config.ActionCompact || action == config.ActionDefrag
+}
+
+func (r *run) endsAlarm() bool {
+	return r.Action == config.ActionRecoverSpace || r.Action == config.ActionDisarm
+}
+
+func (r *run) isManual() bool { return r.Operator != nil }
+
+// functions returns the two halves of the run's action. plan changes nothing. It leaves report.Plan empty if
+// there is nothing to do, and says why in report.Reason.
+func (r *run) functions() (plan, execute func(context.Context) error) {
+	switch r.Action {
+	case config.ActionRecoverSpace:
+		return r.planRecovery, r.recoverSpace
+	case config.ActionDisarm:
+		return r.planDisarm, r.disarm
+	case config.ActionPruneEvents:
+		return r.planPruning, r.pruneOldEvents
+	case config.ActionCompact:
+		return r.planCompaction, r.compactOldHistory
+	case config.ActionDefrag:
+		return r.planDefrag, r.defrag
+	default:
+		s := &snapshot{run: r}
+		return s.plan, s.take
 	}
-	return sum
 }
 
-// Outage reports whether the run is a recovery from NOSPACE or a rescue, rather than maintenance.
-func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
+func (r *run) planAndExecute(ctx context.Context) error {
+	plan, execute := r.functions()
 
-// IsRescue reports whether the run takes a snapshot because the cluster has lost quorum.
-func (r *Run) IsRescue() bool { return r.Outage() && r.Action == config.ActionSnapshot }
+	r.observe(ctx)
+	if err := r.await(ctx); err != nil {
+		return err
+	}
+	r.clusterID = r.observation.ClusterID
+	r.report.Observed = describeSizes(r.observation)
 
-// Manual reports whether an operator started the run.
-func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerManual }
+	if err := plan(ctx); err != nil || len(r.report.Plan) == 0 {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	if err := r.await(ctx, r.planned...); err != nil { // so that a run does not start only to be refused later
+		return err
+	}
 
-// LastSuccessfulStep returns the last successful step of the given kind, or nil if there is none.
-func (r *Run) LastSuccessfulStep(kind string) *Step {
-	for _, s := range slices.Backward(r.Steps) {
-		if s.Action == kind && s.Succeeded() {
-			return s
+	if r.DryRun || (r.isManual() && !r.Operator.Confirm(r.report)) {
+		r.report.Outcome = Planned
+		return nil
+	}
+	if r.isManual() {
+		r.announced = len(r.report.Checks)
+	}
+
+	if IsMaintenance(r.Action) {
+		if err := r.beginMaintenance(ctx); err != nil {
+			return err
 		}
+		defer r.lock.Unlock()
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, maxRunTime, fmt.Errorf("the run has taken more than %s", maxRunTime))
+	defer cancel()
+
+	if err := execute(ctx); err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	r.announceWarnings()
+	return nil
+}
+
+// allow adds a line to the plan, along with the steps that the line stands for.
+func (r *run) allow(line string, steps ...*Step) {
+	r.report.Plan = append(r.report.Plan, line)
+	r.planned = append(r.planned, steps...)
+}
+
+// beginMaintenance takes the lock once the cluster is stable. Only a manual run waits for either.
+func (r *run) beginMaintenance(ctx context.Context) error {
+	var waitLimit, lockLimit time.Duration
+	if r.isManual() {
+		// The history underestimates ages by up to 2% and samples only every few seconds.
+		waitLimit = max(r.Settings.StableFor, r.minAge+r.minAge/20) + time.Minute
+		lockLimit = maxLockWait
+	}
+
+	err := r.retry(ctx, func() (time.Duration, error) {
+		if r.minAge > 0 {
+			if _, err := r.revisionBefore(r.minAge); err != nil {
+				return waitLimit, err
+			}
+		}
+		return waitLimit, r.cluster.CheckStable(r.Settings.StableFor)
+	})
+	if err != nil {
+		return err
+	}
+
+	return r.retry(ctx, func() (_ time.Duration, err error) {
+		r.lock, err = r.cluster.Client.TryLock(ctx, KeyPrefix, LeaseTTL)
+		switch {
+		case err == nil:
+			return 0, nil
+		case errors.Is(err, mutate.ErrLocked):
+			return lockLimit, Refuse("lock", "another process is maintaining this cluster")
+		case errors.Is(err, etcd.ErrPermissionDenied):
+			return 0, Refuse("lock", "cannot take the lock: grant the etcd user read and write access to the prefix %s", KeyPrefix)
+		default:
+			return 0, cmp.Or(r.await(ctx), Refuse("lock", "cannot take the lock: %v", err))
+		}
+	})
+}
+
+// do is the only path to a change in etcd. It observes the cluster again, and calls apply if the step is within
+// the run's limits, passes the checks, and is still needed.
+func (r *run) do(ctx context.Context, s *Step, apply func() error) error {
+	r.observe(ctx)
+	if err := r.await(ctx, s); err != nil {
+		return err
+	}
+	if s.isNeeded != nil && !s.isNeeded() {
+		return nil
+	}
+	if err := cmp.Or(r.checkLimits(s), r.mayContinue(ctx)); err != nil {
+		return err
+	}
+	return r.record(s, apply)
+}
+
+// checkLimits refuses a step that the plan did not show.
+func (r *run) checkLimits(s *Step) error {
+	isPlanned := slices.ContainsFunc(r.planned, func(planned *Step) bool {
+		return planned.Kind == s.Kind && planned.memberID == s.memberID
+	})
+
+	switch {
+	case r.observation.ClusterID != r.clusterID:
+		return Refuse("plan", "the cluster ID has changed since the run was planned")
+	case !isPlanned || r.report.PrunedKeys()+s.Keys > r.report.MaxEvents:
+		return Refuse("plan", "the cluster has changed, and this step was not planned: %s", s.Description)
 	}
 	return nil
 }
 
-// HasCompletedStep reports whether the run has completed a step of the given kind for a member in a phase.
-// A member ID of 0 matches any member.
-func (r *Run) HasCompletedStep(phase Phase, kind string, member uint64) bool {
-	return slices.ContainsFunc(r.Steps, func(s *Step) bool {
-		sameMember := member == 0 || s.MemberID == etcd.FormatID(member)
-		return s.Phase == phase.Index && s.Action == kind && sameMember && s.Succeeded()
-	})
+// mayContinue returns an error if the run has been canceled or paused, or is no longer the one to act. It is
+// cheap enough to be called before every request.
+func (r *run) mayContinue(ctx context.Context) error {
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case r.lock != nil && !r.lock.IsHeld():
+		return Refuse("lock", "the lock was lost")
+	case r.Permit != nil:
+		return r.Permit(ctx, r.observation)
+	}
+	return nil
+}
+
+// record applies a step, logs it, and adds it to the report.
+func (r *run) record(s *Step, apply func() error) error {
+	r.announceWarnings()
+
+	log := r.log.With(withoutZeros("step", s.Kind, "member", s.Member)...)
+	log.Info("step started", "description", s.Description)
+	r.tell(s.Description)
+
+	s.StartedAt = time.Now()
+	err := apply()
+	s.FinishedAt = time.Now()
+
+	if err != nil {
+		s.Error = display.Printable(err.Error())
+		log.Warn("step failed", withoutZeros("keys", s.Keys, "err", s.Error)...)
+	} else {
+		log.Info("step finished", withoutZeros("duration", s.duration(), "before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes,
+			"keys", s.Keys, "revision", s.Revision, "file", s.File)...)
+		r.tell("  " + s.Result())
+	}
+
+	r.report.Steps = append(r.report.Steps, *s)
+	return err
+}
+
+// withoutZeros leaves out the key-value pairs that do not apply to a step.
+func withoutZeros(pairs ...any) (kept []any) {
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[1] != "" && pair[1] != int64(0) {
+			kept = append(kept, pair...)
+		}
+	}
+	return kept
+}
+
+func (r *run) observe(ctx context.Context) {
+	r.observation = r.cluster.observe(ctx, etcd.WithProcessInfo|etcd.FailFast)
+}
+
+// retry calls try until it succeeds, and observes the cluster between the calls. Along with an error, try returns
+// how long that error is worth waiting for. Each kind of refusal gets its own time.
+func (r *run) retry(ctx context.Context, try func() (patience time.Duration, err error)) error {
+	refusedSince := map[string]time.Time{} // by check
+
+	for {
+		patience, err := try()
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		refusal, isRefusal := errors.AsType[*Refusal](err)
+		if !isRefusal {
+			return err
+		}
+
+		if refusedSince[refusal.Check].IsZero() {
+			refusedSince[refusal.Check] = time.Now()
+		}
+		if time.Since(refusedSince[refusal.Check]) >= patience {
+			return err
+		}
+
+		r.progress("waiting: %s", refusal.Reason)
+		_ = timeutil.Sleep(ctx, time.Second/2)
+		r.observe(ctx)
+	}
+}
+
+// tell shows a line to the operator, if there is one.
+func (r *run) tell(line string) {
+	if r.isManual() {
+		r.Operator.Tell(line)
+	}
+	r.toldAt = time.Now()
+}
+
+// progress reports what a long step or wait is doing, at most once per progressInterval.
+func (r *run) progress(format string, args ...any) {
+	if time.Since(r.toldAt) >= progressInterval {
+		line := display.Printable(fmt.Sprintf(format, args...))
+		r.log.Info("run in progress", "status", line)
+		r.tell(line)
+	}
+}
+
+// warn adds a warning to the report unless it is already there.
+func (r *run) warn(check, reason string) {
+	verdict := Verdict{Check: check, Verdict: VerdictWarn, Reason: display.Printable(reason)}
+	if !slices.Contains(r.report.Checks, verdict) {
+		r.report.Checks = append(r.report.Checks, verdict)
+	}
+}
+
+// announceWarnings shows or logs the warnings that are new since the last call.
+func (r *run) announceWarnings() {
+	for ; r.announced < len(r.report.Checks); r.announced++ {
+		warning := r.report.Checks[r.announced]
+		if r.isManual() {
+			r.tell(fmt.Sprintf("warning: %s: %s", warning.Check, warning.Reason))
+		} else {
+			r.log.Warn("going on despite a warning", "check", warning.Check, "reason", warning.Reason)
+		}
+	}
 }

@@ -10,14 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )
 
 // TestBadCommandLines checks that an invalid command line exits with status 2 and names the problem.
 func TestBadCommandLines(t *testing.T) {
 	broken := filepath.Join(t.TempDir(), "broken.yml")
-	text := "clusters: []\nremediation: {policies: [{name: p, action: nothing}]}\n"
+	text := "clusters: []\nremediation: {actions: {nothing: {}}}\n"
 	if err := os.WriteFile(broken, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -43,10 +41,13 @@ func TestBadCommandLines(t *testing.T) {
 		{args: "plan --config.file=x", want: "ACTION"},
 		{args: "plan nothing --config.file=x", want: "ACTION"},
 		{args: "run defrag --config.file=/nonexistent --yes", want: "/nonexistent"},
-		{args: "run defrag --config.file=x --wait=5 --yes", want: "--wait"},
+		{args: "run defrag --config.file=x --settle=5 --yes", want: "--settle"},
 		{args: "run defrag --config.file=/nonexistent", want: "--yes"},
-		{args: "approve --config.file=x", want: "RUN_ID"},
-		{args: "approve r --config.file=/nonexistent", want: "/nonexistent"},
+		{args: "run recover_space --prune-events --older-than=1h --yes", want: "--older-than only applies to prune_events"},
+		{args: "run defrag --config.file= --yes", want: "--config.file requires a value"},
+		{args: "run defrag --config.file=x --etcd.endpoints=a --yes", want: "cannot be used with --etcd.endpoints"},
+		{args: "pause --cluster=../x", want: "invalid cluster name"},
+		{args: "pause --cluster=", want: "--cluster requires a value"},
 		{args: "check-config --config.file=/nonexistent", want: "/nonexistent"},
 		{args: "check-config --config.file=" + broken, want: broken + ":2"},
 		{args: "serve --config.file=" + broken, want: broken + ":2"},
@@ -57,8 +58,8 @@ func TestBadCommandLines(t *testing.T) {
 		var stdout, stderr bytes.Buffer
 		status := run(strings.Fields(test.args), stdin, &stdout, &stderr)
 
-		if status != app.ExitUsage {
-			t.Errorf("%q: exit status %d, want %d", test.args, status, app.ExitUsage)
+		if status != exitUsage {
+			t.Errorf("%q: exit status %d, want %d", test.args, status, exitUsage)
 		}
 		if !strings.Contains(stderr.String(), test.want) {
 			t.Errorf("%q: stderr is %q, want it to contain %q", test.args, &stderr, test.want)
@@ -71,7 +72,7 @@ func TestBadCommandLines(t *testing.T) {
 
 // TestHelp checks that --help prints the usage once and needs no other arguments.
 func TestHelp(t *testing.T) {
-	for _, command := range []string{"", "serve", "plan", "run", "approve", "pause", "resume", "check-config"} {
+	for _, command := range []string{"", "serve", "plan", "run", "pause", "resume", "check-config"} {
 		var stdout, stderr bytes.Buffer
 		status := run(append(strings.Fields(command), "--help"), os.Stdin, &stdout, &stderr)
 		usageCount := strings.Count(stdout.String(), "usage: ")

@@ -98,7 +98,7 @@ func TestExample(t *testing.T) {
 
 	prod := c.Clusters[0]
 	kubeadm := c.Clusters[1]
-	policies := c.Remediation.Policies
+	actions := c.Remediation.Actions
 	inWindow := func(hour int) bool {
 		return c.Remediation.Windows[0].ContainsTime(time.Date(2026, 11, 24, hour, 30, 0, 0, time.UTC))
 	}
@@ -114,10 +114,9 @@ func TestExample(t *testing.T) {
 		"manifest endpoint":  {got: kubeadm.Endpoints[0], want: "https://10.0.0.7:2379"},
 		"manifest data dir":  {got: kubeadm.DataDirs[kubeadm.Endpoints[0]], want: "/var/lib/etcd"},
 		"manifest key":       {got: kubeadm.TLS.KeyFile, want: filepath.Join(dir, "healthcheck-client.key")},
-		"matchers":           {got: policies[0].Matchers.String(), want: `{alertname="EtcdFragmented"}`},
-		"explicit limit":     {got: policies[0].Cooldown, want: 12 * time.Hour},
-		"default limit":      {got: policies[1].Cooldown, want: 6 * time.Hour},
-		"nested default":     {got: policies[2].Defrag.MoveLeader, want: true},
+		"selector":           {got: actions.Defrag.Alerts[0].String(), want: `{alertname="EtcdFragmented"}`},
+		"explicit limit":     {got: actions.Defrag.Cooldown, want: 12 * time.Hour},
+		"nested default":     {got: relative.Remediation.Actions.Defrag.MaxPause, want: 8 * time.Second},
 		"inside the window":  {got: inWindow(22), want: true},
 		"outside the window": {got: inWindow(12), want: false},
 	}
@@ -209,7 +208,7 @@ func fieldPaths(typ reflect.Type, path string) []string {
 }
 
 func TestErrors(t *testing.T) {
-	const policies = base + "remediation:\n  policies:\n"
+	const actions = base + "remediation:\n  actions:\n"
 	tests := []struct {
 		name string
 		text string
@@ -451,99 +450,54 @@ func TestErrors(t *testing.T) {
 			want: "kubeadm_manifest: not a pod manifest",
 		},
 		{
-			name: "same file for the bearer and admin tokens",
-			text: base + "remediation: {bearer_token_file: token, admin_token_file: token}\n",
-			want: "admin_token_file: must differ from",
-		},
-		{
-			name: "election prefix under /registry/",
-			text: base + "remediation: {election: {prefix: /registry/x/}}\n",
-			want: "election.prefix: must be outside /registry/",
-		},
-		{
 			name: "unknown action",
-			text: policies + "    - {name: p, action: reboot}\n",
-			want: `:6: remediation.policies[0].action: invalid action "reboot": use one of defrag, compact`,
+			text: actions + "    reboot: {}\n",
+			want: ":6: remediation.actions.reboot: unknown field",
 		},
 		{
-			name: "unknown mode",
-			text: policies + "    - {name: p, action: disarm, mode: yolo}\n",
-			want: `mode: invalid mode "yolo": use one of plan`,
+			name: "invalid selector",
+			text: actions + "    defrag: {alerts: [alertname]}\n",
+			want: "defrag.alerts[0]: expected a selector",
 		},
 		{
-			name: "invalid matcher",
-			text: policies + "    - {name: p, action: disarm, matchers: [alertname]}\n",
-			want: `matchers: invalid matcher "alertname"`,
+			name: "selector without quotes",
+			text: actions + "    defrag: {alerts: [{alertname=A}]}\n",
+			want: "defrag.alerts[0]: expected a selector in quotes",
 		},
 		{
-			name: "matchers that match nearly every alert",
-			text: policies + "    - {name: p, action: disarm, matchers: ['severity!=\"info\"']}\n",
-			want: "match nearly every alert",
+			name: "selector that matches nearly every alert",
+			text: actions + "    defrag: {alerts: ['{severity!=\"info\"}']}\n",
+			want: "matches nearly every alert",
 		},
 		{
-			name: "unknown cluster",
-			text: policies + "    - {name: p, action: disarm, clusters: [b]}\n",
-			want: `clusters[0]: there is no cluster "b"`,
-		},
-		{
-			name: "settings for a different action",
-			text: policies + "    - name: p\n      action: defrag\n      compact: {keep: 1h}\n",
-			want: ":8: remediation.policies[0].compact: only applies to the compact or recover_space action",
-		},
-		{
-			name: "queries without a server",
-			text: policies + "    - {name: p, action: defrag, require_queries: [up]}\n",
-			want: "require_queries: queries require a Prometheus server",
+			name: "setting of a different action",
+			text: actions + "    recover_space: {keep: 1h}\n",
+			want: "recover_space.keep: unknown field",
 		},
 		{
 			name: "fraction that is not a number",
-			text: policies + "    - {name: p, action: defrag, defrag: {min_fragmentation: .nan}}\n",
+			text: actions + "    defrag: {min_fragmentation: .nan}\n",
 			want: "min_fragmentation: must be between 0 and 1",
 		},
 		{
-			name: "prune_events action without its settings",
-			text: policies + "    - {name: p, action: prune_events}\n",
-			want: ":6: remediation.policies[0]: prune_events is required",
-		},
-		{
-			name: "pruning without require_snapshot",
-			text: policies + "    - {name: p, action: recover_space, prune_events: {prefix: /registry/events/}}\n",
-			want: "require_snapshot is required",
-		},
-		{
 			name: "prune pods",
-			text: policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/pods/}}\n",
+			text: base + "remediation: {events: {prefix: /registry/pods/}}\n",
 			want: "prefix: invalid prefix",
 		},
 		{
 			name: "prune prefix within a namespace",
-			text: policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/events/a/b/}}\n",
+			text: base + "remediation: {events: {prefix: /registry/events/a/b/}}\n",
 			want: "prefix: invalid prefix",
 		},
 		{
 			name: "pattern without a cluster",
-			text: policies + "    - {name: p, action: disarm, clusters: [b*]}\n",
+			text: base + "remediation: {clusters: [b*]}\n",
 			want: `clusters[0]: there is no cluster "b*"`,
 		},
 		{
 			name: "invalid pattern",
-			text: policies + "    - {name: p, action: disarm, clusters: ['[ab]']}\n",
+			text: base + "remediation: {clusters: ['[ab]']}\n",
 			want: `clusters[0]: invalid name "[ab]"`,
-		},
-		{
-			name: "snapshot without backups",
-			text: policies + "    - {name: p, action: recover_space, clusters: [a], require_snapshot: 1d}\n",
-			want: "require_snapshot: cluster a has no backup store",
-		},
-		{
-			name: "snapshot without a store",
-			text: policies + "    - {name: p, action: snapshot, matchers: ['alertname=\"EtcdBackupStale\"']}\n",
-			want: "the snapshot field is required",
-		},
-		{
-			name: "snapshot to an unknown store",
-			text: policies + "    - {name: p, action: snapshot, clusters: [a], snapshot: {store: x}}\n",
-			want: `snapshot: cluster a has no backup store "x"`,
 		},
 	}
 
@@ -586,45 +540,41 @@ func checkError(t *testing.T, err error, want string) {
 	}
 }
 
+// TestListedActions checks that an action is on exactly if it is listed, and that the priority is fixed.
+func TestListedActions(t *testing.T) {
+	for text, want := range map[string][]string{
+		"":                              nil,
+		"remediation: {stable_for: 1m}": nil,
+		"remediation: {actions: {defrag: {}, rescue: , compact: {dry_run: true}}}": {"rescue", "compact", "defrag"},
+	} {
+		c, err := Parse("etcdops.yml", []byte(base+text))
+		must(t, err)
+
+		var got []string
+		for _, trigger := range c.Remediation.Actions.Listed {
+			got = append(got, trigger.Action)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestWarnings(t *testing.T) {
 	tests := map[string]struct {
-		policy string
-		want   string // empty if there must be no warning
+		settings string
+		want     string // empty if there must be no warning
 	}{
-		"alert from another project":     {policy: `matchers: ['alertname="A"'], clusters: [a]`},
-		"negative cluster matcher":       {policy: `matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`},
-		"etcdops alert":                  {policy: `matchers: ['alertname="EtcdFragmented"'], clusters: [a]`},
-		"several matchers for one label": {policy: `matchers: ['alertname=~"A|B"', 'alertname!="A"'], clusters: [a], mode: ''`},
-		"manual-only policy":             {policy: `matchers: [], clusters: [a]`},
-		"misspelled alert": {
-			policy: `matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`,
-			want:   `there is no alert "EtcdFragmentedd"`,
-		},
-		"no matchers": {
-			policy: `clusters: [a]`,
-			want:   "it has no matchers",
-		},
-		"no clusters": {
-			policy: `matchers: ['alertname="A"']`,
-			want:   "it lists no clusters",
-		},
-		"contradictory matchers": {
-			policy: `matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`,
-			want:   "all matchers on the alertname label",
-		},
-		"matcher for another cluster": {
-			policy: `matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`,
-			want:   "all matchers on the cluster label",
-		},
-		"short history": {
-			policy: `matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`,
-			want:   "keep: values below 5m",
-		},
+		"default alerts":             {},
+		"alert from another project": {settings: `alerts: ['{alertname="A"}']`},
+		"no alerts":                  {settings: `alerts: []`},
+		"misspelled alert":           {settings: `alerts: ['{alertname="EtcdFragmentedd"}']`, want: `there is no alert "EtcdFragmentedd"`},
+		"short history":              {settings: `keep: 1m`, want: "keep: values below 5m"},
 	}
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			text := base + "remediation: {policies: [{name: p, action: compact, " + test.policy + "}]}\n"
+			text := base + "remediation: {actions: {compact: {" + test.settings + "}}}\n"
 			c, err := Parse("etcdops.yml", []byte(text))
 			must(t, err)
 			checkWarning(t, c, test.want)

@@ -22,7 +22,7 @@ import (
 
 // decode stores a YAML node in v. The YAML library parses the file and decodes scalars, but this package
 // matches the struct fields itself so that errors name a field path, such as
-// remediation.policies[0].cooldown, instead of a Go type. Unknown fields are errors because a misspelled
+// remediation.actions.defrag.cooldown, instead of a Go type. Unknown fields are errors because a misspelled
 // field could silently remove a safety limit.
 func (l location) decode(n *yaml.Node, v reflect.Value) error {
 	if n.Kind == yaml.AliasNode {
@@ -68,12 +68,17 @@ func decodeDuration(n *yaml.Node) (time.Duration, error) {
 	return ParseDuration(n.Value)
 }
 
+// decodeMatchers decodes an alert selector in Alertmanager's syntax. It rejects a selector that would match an alert
+// with no labels, since nearly every alert would then trigger the action.
 func decodeMatchers(n *yaml.Node) (labels.Matchers, error) {
-	var texts []string
-	if err := n.Decode(&texts); err != nil {
-		return nil, errors.New(`expected a list of matchers, such as ['alertname="EtcdFragmented"']`)
+	matchers, err := labels.ParseMatchers(n.Value)
+	if err != nil || len(matchers) == 0 {
+		return nil, errors.New(`expected a selector in quotes, such as '{alertname="EtcdFragmented"}'`)
 	}
-	return ParseMatchers(texts)
+	if labels.Matchers(matchers).Matches(nil) {
+		return nil, fmt.Errorf(`%.80s matches nearly every alert: add a matcher such as alertname="EtcdFragmented"`, n.Value)
+	}
+	return matchers, nil
 }
 
 // decodeByKind decodes the types that have no special syntax.
@@ -344,24 +349,6 @@ func ParseSize(text string) (units.Base2Bytes, error) {
 		return 0, fmt.Errorf("invalid size %.80q: use a number of bytes, or a number with a unit, such as 100MiB or 1GiB", text)
 	}
 	return units.Base2Bytes(size), nil
-}
-
-// ParseMatchers parses matchers in Alertmanager's syntax. It rejects a list that would match an alert with no
-// labels, since nearly every alert would then trigger the policy.
-func ParseMatchers(texts []string) (labels.Matchers, error) {
-	matchers := labels.Matchers{} // non-nil: an empty list marks a policy as manual-only
-	for _, text := range texts {
-		parsed, err := labels.ParseMatchers(text)
-		if err != nil || len(parsed) == 0 {
-			return nil, fmt.Errorf(`invalid matcher %.80q: use label="value" or label=~"regular expression"`, text)
-		}
-		matchers = append(matchers, parsed...)
-	}
-
-	if len(matchers) > 0 && matchers.Matches(nil) {
-		return nil, fmt.Errorf(`the matchers %s match nearly every alert: add one such as alertname="EtcdFragmented"`, matchers)
-	}
-	return matchers, nil
 }
 
 // Raw is text that is passed to another package, such as a password or the YAML settings of an object store. It may

@@ -47,6 +47,43 @@ func (c *Config) Err() error {
 	return errors.Join(errs...)
 }
 
+// Select returns the named cluster or, if name is empty, the only one. Errors in other clusters do not matter.
+func (c *Config) Select(name string) (Cluster, error) {
+	for _, f := range c.FailedClusters {
+		isOnlyCluster := name == "" && len(c.Clusters)+len(c.FailedClusters) == 1
+		if f.Name == name || isOnlyCluster {
+			return Cluster{}, fmt.Errorf("the configuration of cluster %s is invalid: %w", f.Name, f.Err)
+		}
+	}
+
+	i := slices.IndexFunc(c.Clusters, func(cluster Cluster) bool { return name == "" || cluster.Name == name })
+	switch {
+	case name == "" && len(c.Clusters)+len(c.FailedClusters) > 1:
+		return Cluster{}, errors.New("several clusters are configured: choose one with --cluster")
+	case name == "" && i < 0:
+		return Cluster{}, errors.New("none of the files in cluster_files defines a cluster")
+	case i < 0:
+		return Cluster{}, fmt.Errorf("there is no cluster %q", name)
+	}
+	return c.Clusters[i], nil
+}
+
+// CheckClusterName returns an error if name is invalid, or if file can be loaded and has no such cluster.
+func CheckClusterName(file, name string) error {
+	if !validName.MatchString(name) {
+		return fmt.Errorf("invalid cluster name %q", name)
+	}
+
+	if c, err := NewLoader(file).Load(); err == nil {
+		isValid := slices.ContainsFunc(c.Clusters, func(cluster Cluster) bool { return cluster.Name == name })
+		isFailed := slices.ContainsFunc(c.FailedClusters, func(f Failure) bool { return f.Name == name })
+		if !isValid && !isFailed {
+			return fmt.Errorf("there is no cluster %q in %s", name, file)
+		}
+	}
+	return nil
+}
+
 // Loader reads a configuration file and its cluster files. If a cluster becomes invalid, the cluster keeps its last
 // valid settings. A Loader is not safe for concurrent use.
 type Loader struct {
@@ -140,7 +177,7 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 		main.Remediation = new(Default[Remediation]())
 	}
 
-	// Cluster files can change at any time, so policies are validated only against the clusters in the main file.
+	// Cluster files can change at any time, so remediation.clusters is validated only against the clusters in the main file.
 	validated := &Config{ClusterFiles: main.ClusterFiles}
 	for _, d := range next.inline {
 		validated.Clusters = append(validated.Clusters, d.cluster)

@@ -98,7 +98,7 @@ func TestClustersComeAndGo(t *testing.T) {
 			wantErr: "x y.yml:1: invalid YAML",
 		},
 		{
-			name:    "policies in a cluster file",
+			name:    "remediation settings in a cluster file",
 			write:   map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"},
 			want:    "m:1 failed:x_y",
 			wantErr: "cannot have other fields",
@@ -225,32 +225,22 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 	}
 }
 
-// TestPoliciesOfClusterFiles verifies that a cluster without the backup store that its policy requires fails
-// for the remediator but not for the exporter.
-func TestPoliciesOfClusterFiles(t *testing.T) {
+// TestSelect checks which cluster a manual run gets, and that another cluster's error does not matter.
+func TestSelect(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{
-		"etcdops.yml": `
-cluster_files: [c/*]
-remediation:
-  policies:
-    - {name: p, action: recover_space, require_snapshot: 1d, clusters: [t-*, later], matchers: ['cluster="t-a"']}`,
-		"c/a": clusterText("t-a", 1, "backups: [{name: s, path: s, interval: 1d}]"),
-		"c/b": clusterText("t-b", 2, ""),
-		"c/c": clusterText("not-t-c", 3, ""),
+		"etcdops.yml": "cluster_files: [c/*]",
+		"c/a":         clusterText("a", 1, ""),
+		"c/broken":    "a: [",
 	})
+	c, err := NewLoader(filepath.Join(dir, "etcdops.yml")).Load()
+	must(t, err)
 
-	c, err := Load(filepath.Join(dir, "etcdops.yml"))
-	if err != nil || summary(c) != "t-a:1 t-b:2 not-t-c:3" {
-		t.Fatalf("the exporter does not get all clusters: %+v, %v", c, err)
+	if cluster, err := c.Select("a"); err != nil || cluster.Name != "a" {
+		t.Errorf("got cluster %q, %v", cluster.Name, err)
 	}
-
-	c = c.ForRemediator(func(Cluster) error { return nil })
-	covered := strings.Join(c.Remediation.Policies[0].Clusters, " ")
-	if summary(c) != "t-a:1 not-t-c:3 failed:t-b" || covered != "t-a" {
-		t.Errorf("the remediator gets %s, and the policy covers %s", summary(c), covered)
-	}
-	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"later"`) {
-		t.Errorf("got warnings %q, want one about the missing cluster", c.Warnings)
+	for name, want := range map[string]string{"": "choose one with --cluster", "broken": "invalid YAML", "b": "no cluster"} {
+		_, err := c.Select(name)
+		checkError(t, err, want)
 	}
 }

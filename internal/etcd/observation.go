@@ -507,13 +507,13 @@ func (o *Observation) memberList() *MemberList {
 	return list
 }
 
-// Leader returns the leader. ok is false if no voter reports a leader, the voters disagree, or the leader is not
-// in the member list.
+// Leader returns the leader. ok is false if no voter reports a leader, two voters report different leaders, or the
+// leader is not in the member list.
 func (o *Observation) Leader() (leader MemberState, ok bool) {
 	var id uint64
 	for _, m := range o.Voters() {
 		switch {
-		case !m.Up():
+		case !m.Up() || m.Status.Leader == 0:
 			continue
 		case id == 0:
 			id = m.Status.Leader

@@ -24,8 +24,9 @@ const (
 	WithCompactRevision
 	// WithProcessInfo reads each member's /metrics and clock, and refreshes the quota.
 	WithProcessInfo
-	// FailFast waits only briefly for endpoints that were down in the last observation. Do not set it on
-	// every call, or a slow endpoint will never be reported as up again.
+	// FailFast waits only briefly for endpoints that were down in the last observation, and for the linearizable
+	// read of a member that has no leader. Do not set it on every call, or a slow endpoint will never be
+	// reported as up again.
 	FailFast
 )
 
@@ -175,8 +176,18 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	})
 	group.Go(readProcess)
 
+	readCtx, cancelRead := context.WithCancel(ctx)
+	group.Go(func() {
+		defer cancelRead()
+		e.ReadTook, e.ReadErr = c.probe(readCtx, linearizableRead)
+	})
+
 	group.Go(func() {
 		o.readStatus(ctx, wasConnected)
+
+		if o.options&FailFast != 0 && e.Up() && e.Status.Leader == 0 {
+			time.AfterFunc(failFastTimeout, cancelRead)
+		}
 
 		if e.Up() && e.Status.DBQuota == 0 { // before 3.6, Status does not include the quota
 			group.Go(func() {
@@ -194,7 +205,6 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	})
 
 	group.Go(func() { e.MemberList, e.MemberListErr = c.MemberList(ctx) })
-	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, linearizableRead) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, serializableRead) })
 }
 

@@ -11,9 +11,8 @@ type Type string
 
 // The metric types in use.
 const (
-	Counter   Type = "counter"
-	Gauge     Type = "gauge"
-	Histogram Type = "histogram"
+	Counter Type = "counter"
+	Gauge   Type = "gauge"
 )
 
 // Definition describes a metric. It holds no values and must not be modified, so it can be a
@@ -65,12 +64,6 @@ func (d *Definition) NewGaugeVec() *prometheus.GaugeVec {
 // NewCounterVec returns an empty counter vector with d's labels.
 func (d *Definition) NewCounterVec() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: d.Name, Help: d.Help}, d.Labels)
-}
-
-// NewHistogramVec returns an empty histogram vector with d's labels and the given bucket upper bounds.
-func (d *Definition) NewHistogramVec(buckets []float64) *prometheus.HistogramVec {
-	opts := prometheus.HistogramOpts{Name: d.Name, Help: d.Help, Buckets: buckets}
-	return prometheus.NewHistogramVec(opts, d.Labels)
 }
 
 // Bool converts a boolean to a sample value: 1 for true and 0 for false.

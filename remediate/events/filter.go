@@ -16,7 +16,7 @@ import (
 const maxWriteDelay = 2*time.Minute + 10*time.Second
 
 // EncryptedHelp tells the operator how to delete Encrypted values.
-const EncryptedHelp = "to delete encrypted values, set accept_opaque_values: true or use --accept-opaque-values " +
+const EncryptedHelp = "to delete encrypted values, set events.accept_opaque_values: true or use --accept-opaque-values " +
 	"(this only works for a default events prefix such as /registry/events/)"
 
 // Class indicates whether a key may be deleted and, if not, why.

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
@@ -32,23 +31,15 @@ const (
 	maxWalkTime = 20 * time.Millisecond
 )
 
-// FindPrefix returns the policy's events prefix. If the API server stores its objects under a root other than
-// /registry/, as on OpenShift, FindPrefix returns the corresponding prefix under that root. A prefix that was
-// set with a flag is never replaced.
-func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (string, error) {
-	configured := policy.PruneEvents.Prefix
-	suffix, underDefaultRoot := strings.CutPrefix(configured, kubernetes.DefaultRoot)
-	if !underDefaultRoot || policy.Explicit.EventsPrefix {
-		return configured, nil
-	}
-
+// FindPrefix returns /registry/events/. If the API server stores its objects under a root other than /registry/,
+// as on OpenShift, FindPrefix returns the corresponding prefix under that root.
+func FindPrefix(ctx context.Context, api keyspace.API) (string, error) {
 	// If /registry/ is in use, any other root belongs to another Kubernetes cluster. Count the namespaces
-	// first because that is cheaper than counting all keys. If permission is denied, keep the configured
-	// prefix.
+	// first because that is cheaper than counting all keys. If permission is denied, use the default.
 	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
 		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
-			return configured, nil
+			return kubernetes.EventsPrefix(kubernetes.DefaultRoot), nil
 		}
 		if err != nil {
 			return "", fmt.Errorf("find the events prefix: %w", err)
@@ -59,7 +50,7 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) {
 		return "", fmt.Errorf("find the events prefix: %w", err)
 	}
-	return cmp.Or(root, kubernetes.DefaultRoot) + suffix, nil
+	return kubernetes.EventsPrefix(cmp.Or(root, kubernetes.DefaultRoot)), nil
 }
 
 // Cursor reads the keys under an events prefix, one page at a time. A copy of a Cursor continues from the same

@@ -1,203 +1,187 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package history observes a cluster every few seconds and records what a single observation cannot show:
-// how long the cluster has been stable and which revision was current at a given time.
+// Package history records, in memory, what a single observation of a cluster cannot show: how long the cluster
+// has been stable, and which revision was current at a given time.
 //
-// Both results are conservative. A cluster that has not been observed for a while does not count as
-// stable, and revision samples that may be wrong are dropped.
+// Both results are conservative. Time before the first observation does not count as stable, and revision
+// samples that may be wrong are dropped.
 package history
 
 import (
-	"cmp"
-	"context"
-	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/remediate"
 )
 
-const (
-	defaultInterval = 5 * time.Second
-	// maxGap is how long the history stays valid without a successful observation.
-	maxGap = 30 * time.Second
-)
+// maxGap is how long the revision samples stay valid without a usable observation.
+const maxGap = 30 * time.Second
 
-// Options configure the History of one cluster.
-type Options struct {
-	// Cluster is the key under which the samples are stored.
-	Cluster string
-	// Observe observes the cluster once and returns within a few seconds. After an election or a gap in the
-	// observations, extra includes etcd.WithProcessInfo because the members' start times show whether the
-	// cluster may have been restored.
-	Observe func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation
-	// Interval is the time between observations. The default is 5 seconds.
-	Interval time.Duration
-	// Store keeps the revision samples across restarts. It is optional.
-	Store SampleStore
-	// Log receives messages about cluster changes and dropped samples. It is optional.
-	Log *slog.Logger
-}
-
-// History holds the past observations of one cluster. It is safe for concurrent use.
+// History holds what was learned from the observations of one cluster. It is safe for concurrent use.
 type History struct {
-	options Options
-	clocks  func() clocks
+	clocks func() clocks
 
 	mu        sync.Mutex
-	stability stability
+	addedAt   time.Time // when the last observation was added
 	revisions revisions
-	activity  activity
+	epoch     int
+
+	last        view      // the last usable observation
+	stableSince time.Time // zero before the first usable observation
+	lastChange  string    // what happened at stableSince
 }
 
-var _ remediate.History = (*History)(nil)
-
-// New returns an empty history. The cluster does not count as stable until Run has observed it.
-func New(o Options) *History {
-	o.Interval = cmp.Or(o.Interval, defaultInterval)
-	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-
+// New returns an empty history.
+func New() *History {
 	start := time.Now()
-	return &History{
-		options:   o,
-		clocks:    func() clocks { return clocks{wall: time.Now(), uptime: time.Since(start)} },
-		stability: stability{maintenanceEndedAt: map[uint64]*clocks{}},
-		revisions: revisions{cluster: o.Cluster, store: o.Store},
-		activity:  activity{latest: &etcd.Observation{}},
-	}
+	return &History{clocks: func() clocks { return clocks{wall: time.Now(), uptime: time.Since(start)} }}
 }
 
-// Run observes the cluster until ctx is canceled.
-func (h *History) Run(ctx context.Context) {
-	tick := time.NewTicker(h.options.Interval)
-	defer tick.Stop()
-
-	for {
-		o := h.options.Observe(ctx, 0)
-		if v := newView(o); h.needsRestoreCheck(&v, h.clocks()) {
-			// Observe again, this time including the members' start times, to rule out a restore.
-			o = h.options.Observe(ctx, etcd.WithProcessInfo|etcd.FailFast)
-		}
-		if ctx.Err() != nil { // the observation is incomplete
-			return
-		}
-
-		h.mu.Lock()
-		h.activity.add(o)
-		h.mu.Unlock()
-		h.add(newView(o), h.clocks())
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// add records an observation. The clocks must have been read after the observation finished.
-func (h *History) add(v view, now clocks) {
+// Add records an observation that has just finished. If that invalidates the revision samples, Add drops them and
+// returns the reason.
+func (h *History) Add(o *etcd.Observation) (dropReason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if change := h.stability.add(v, now); change != "" {
-		h.options.Log.Info("cluster changed", "change", change)
-	}
-	if reason := h.revisions.add(&v, now); reason != "" {
-		h.options.Log.Warn("revision samples dropped", "reason", reason)
-	}
-}
-
-func (h *History) needsRestoreCheck(v *view, now clocks) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	return v.hasRevision() && h.revisions.needsRestoreCheck(v, now)
-}
-
-// Observed reports whether the cluster has been observed at least once.
-func (h *History) Observed() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	return h.stability.event != ""
-}
-
-// StableSince implements remediate.History.
-func (h *History) StableSince() (since time.Time, last string) {
-	now := h.clocks()
-
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	return h.stability.stable(now)
-}
-
-// DescribeChange implements remediate.History. It returns an empty string for an unusable observation because
-// other guards report what is wrong in that case.
-func (h *History) DescribeChange(o *etcd.Observation) string {
-	v := newView(o)
-
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	if v.problem != "" {
+	// Of two overlapping observations, the one that ends later may have older responses, which would look like
+	// a restore.
+	if o.At.Before(h.addedAt) {
 		return ""
 	}
-	return h.stability.change(&v)
-}
-
-// ExpectLeader implements remediate.History. The expectation covers one leader change and expires after a
-// minute.
-func (h *History) ExpectLeader(member uint64) {
 	now := h.clocks()
+	h.addedAt = time.Now()
 
+	v := newView(o)
+	if v.usable {
+		h.noteChanges(v, now.wall)
+	}
+	if dropReason = h.revisions.add(&v, now); dropReason != "" {
+		h.epoch++
+	}
+	return dropReason
+}
+
+// noteChanges starts a new stable period if the cluster has changed since the last usable observation.
+func (h *History) noteChanges(v view, now time.Time) {
+	switch {
+	case !h.last.usable:
+		h.stableSince, h.lastChange = now, "the remediator began to observe the cluster"
+	case v.members != h.last.members:
+		h.stableSince, h.lastChange = now, "the member list changed"
+	case v.term != h.last.term:
+		h.stableSince, h.lastChange = now, "a leader was elected"
+	case v.lastStarted.After(h.stableSince):
+		h.stableSince, h.lastChange = v.lastStarted, "a member was started"
+	}
+	h.last = v
+}
+
+// StableSince returns the time of the last election, change to the member list, or known start of a member, and a
+// description of that change. The time is zero if no observation has shown a quorum yet.
+func (h *History) StableSince() (since time.Time, lastChange string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.stability.expectedLeader = member
-	h.stability.expectedAt = now
+	return h.stableSince, h.lastChange
 }
 
-// BeginMaintenance implements remediate.History. The returned function may be called more than once.
-func (h *History) BeginMaintenance(member uint64) (done func()) {
+// NeedsStartTimes reports whether an observation must include etcd.WithProcessInfo to rule out a restore. Adding
+// such an observation without the members' start times drops the revision samples.
+func (h *History) NeedsStartTimes(o *etcd.Observation) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.stability.maintenanceEndedAt[member] = nil // no end time yet
-	return sync.OnceFunc(func() {
-		now := h.clocks()
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.stability.maintenanceEndedAt[member] = &now
-	})
+	v := newView(o)
+	return v.usable && h.revisions.needsRestoreCheck(&v, h.clocks())
 }
 
-// RevisionAt implements remediate.History. Keys whose mod revision is at most the returned revision
-// have not changed since t.
+// Epoch returns a number that changes whenever the cluster may have been restored or the clock has jumped. A
+// revision that was read in another epoch may refer to different data.
+func (h *History) Epoch() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	return h.epoch
+}
+
+// RevisionAt returns the highest revision that is known to have existed at t. Keys whose mod revision is at most
+// that revision have not changed since t. ok is false if no sample is that old or the samples cannot be trusted.
 func (h *History) RevisionAt(t time.Time) (revision int64, ok bool) {
-	now := h.clocks()
-
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	return h.revisions.at(t, now)
+	return h.revisions.at(t, h.clocks())
 }
 
-// FirstSample implements remediate.History.
+// FirstSample returns the oldest revision sample. ok is false if there is none or it cannot be trusted.
 func (h *History) FirstSample() (at time.Time, revision int64, ok bool) {
-	now := h.clocks()
-
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if !h.revisions.valid(now) || len(h.revisions.samples) == 0 {
+	if !h.revisions.valid(h.clocks()) || len(h.revisions.samples) == 0 {
 		return time.Time{}, 0, false
 	}
 
 	first := h.revisions.samples[0]
-	return first.At, first.Revision, true
+	return first.at, first.revision, true
+}
+
+// view summarizes the voters that respond and have a leader.
+type view struct {
+	usable    bool // those voters are a quorum and agree on the cluster, the leader, and the term
+	clusterID uint64
+	members   string // fingerprint of the member list
+	leader    uint64
+	term      uint64
+
+	minRevision int64
+	maxRevision int64
+	index       uint64    // highest raft index
+	applied     uint64    // lowest applied raft index
+	started     time.Time // earliest process start according to the local clock; zero if unknown
+	lastStarted time.Time // latest process start, likewise
+}
+
+func newView(o *etcd.Observation) view {
+	voters := slices.DeleteFunc(o.Voters(), func(m etcd.MemberState) bool { return !m.Up() || m.Status.Leader == 0 })
+	if len(voters) < etcd.QuorumSize(len(o.Voters())) || voters[0].MemberList == nil {
+		return view{}
+	}
+
+	first := voters[0].Status
+	v := view{
+		usable:      true,
+		clusterID:   first.ClusterID,
+		members:     voters[0].MemberList.Fingerprint(),
+		leader:      first.Leader,
+		term:        first.RaftTerm,
+		minRevision: first.Revision,
+		applied:     first.RaftAppliedIndex,
+	}
+
+	var starts []time.Time
+	for _, m := range voters {
+		s := m.Status
+		if s.ClusterID != v.clusterID || s.Leader != v.leader || s.RaftTerm != v.term {
+			return view{}
+		}
+
+		v.minRevision = min(v.minRevision, s.Revision)
+		v.maxRevision = max(v.maxRevision, s.Revision)
+		v.index = max(v.index, s.RaftIndex)
+		v.applied = min(v.applied, s.RaftAppliedIndex)
+
+		if m.ProcessErr == nil && !m.Process.StartTime.IsZero() {
+			starts = append(starts, m.Process.StartTime.Add(-m.Process.SkewMin)) // convert to the local clock
+		}
+	}
+
+	if len(starts) > 0 {
+		v.started = slices.MinFunc(starts, time.Time.Compare)
+		v.lastStarted = slices.MaxFunc(starts, time.Time.Compare)
+	}
+	return v
 }
 
 // clocks is a reading of the wall clock and the monotonic clock. The two drift apart when the wall

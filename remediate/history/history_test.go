@@ -3,13 +3,9 @@
 package history
 
 import (
-	"bytes"
-	"context"
+	"cmp"
 	"errors"
-	"log/slog"
-	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
@@ -20,19 +16,22 @@ import (
 type fixture struct {
 	*testing.T
 	history     *History
-	store       *store
-	log         bytes.Buffer
+	dropReason  string // why samples were last dropped
+	members     *etcd.MemberList
 	now         clocks
 	observation *etcd.Observation
 }
 
+const interval = 5 * time.Second
+
 var start = time.Date(2026, 11, 24, 3, 0, 0, 0, time.UTC)
 
-// newFixture returns a fixture whose store already contains the samples in kept.
-func newFixture(t *testing.T, kept ...Sample) *fixture {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := &fixture{T: t, now: clocks{wall: start}, observation: cluster(), store: &store{kept: kept}}
-	f.history = New(Options{Cluster: "prod", Store: f.store, Log: slog.New(slog.NewTextHandler(&f.log, nil))})
+	f := &fixture{T: t, history: New(), now: clocks{wall: start}, observation: cluster(), members: &etcd.MemberList{}}
+	for i := range f.observation.Members {
+		f.observation.Members[i].MemberList = f.members
+	}
 	f.history.clocks = func() clocks { return f.now }
 	return f
 }
@@ -72,14 +71,8 @@ func (f *fixture) advance(d time.Duration) {
 // observe advances the clocks and then observes the cluster.
 func (f *fixture) observe(after time.Duration) {
 	f.advance(after)
-	f.history.add(newView(f.observation), f.now)
-}
-
-// observeFor observes the cluster at the default interval until d has elapsed.
-func (f *fixture) observeFor(d time.Duration) {
-	for ; d > 0; d -= defaultInterval {
-		f.observe(defaultInterval)
-	}
+	f.observation.At = time.Now()
+	f.dropReason = cmp.Or(f.history.Add(f.observation), f.dropReason)
 }
 
 // updateStatus applies a change to the status of every member.
@@ -112,73 +105,42 @@ func (f *fixture) write(n int64) {
 	})
 }
 
-// wantStable checks that the cluster has been stable for exactly want or, if want is negative, that it is
-// not stable. It returns the description of the last change.
-func (f *fixture) wantStable(want time.Duration) (last string) {
-	f.Helper()
-	since, last := f.history.StableSince()
-	switch {
-	case since.IsZero() && want >= 0:
-		f.Errorf("not stable (%s), want stable for %s", last, want)
-	case !since.IsZero() && want < 0:
-		f.Errorf("stable for %s (%s), want not stable", f.now.wall.Sub(since), last)
-	case want >= 0 && f.now.wall.Sub(since) != want:
-		f.Errorf("stable for %s (%s), want %s", f.now.wall.Sub(since), last, want)
+// TestStableSince checks which changes start a new stable period.
+func TestStableSince(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*fixture)
+		want   time.Duration // how long the cluster is stable afterward
+	}{
+		"writes":             {change: func(f *fixture) { f.write(100) }, want: 65 * time.Second},
+		"a slow member":      {change: func(f *fixture) { f.stopMember(2) }, want: 65 * time.Second},
+		"an election":        {change: func(f *fixture) { f.elect(2) }},
+		"a new member":       {change: func(f *fixture) { f.members.Members = append(f.members.Members, etcd.Member{ID: 4}) }},
+		"a restarted member": {change: func(f *fixture) { f.observation.Members[2].Process.StartTime = f.now.wall }, want: interval},
+	} {
+		f := newFixture(t)
+		if since, _ := f.history.StableSince(); !since.IsZero() {
+			t.Fatal("the cluster is stable before the first observation")
+		}
+
+		f.observe(0)
+		f.observe(time.Minute)
+		test.change(f)
+		f.observe(interval)
+
+		if since, lastChange := f.history.StableSince(); f.now.wall.Sub(since) != test.want {
+			t.Errorf("%s: stable for %s (%s), want %s", name, f.now.wall.Sub(since), lastChange, test.want)
+		}
 	}
-	return last
 }
 
-// store is an in-memory SampleStore.
-type store struct{ kept []Sample }
+// TestOverlappingObservations checks that an observation with older responses is not mistaken for a restore.
+func TestOverlappingObservations(t *testing.T) {
+	f := newFixture(t)
+	f.observe(interval)
 
-func (s *store) Samples(string) []Sample { return s.kept }
-
-func (s *store) PutSamples(_ string, all []Sample) { s.kept = all }
-
-// TestRun checks that a slow observation does not shift the schedule and that the cluster no longer
-// counts as stable once observations have stopped for longer than maxGap.
-func TestRun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		start := time.Now()
-		calls := []time.Duration{}
-		observe := func(_ context.Context, extra etcd.ObserveOption) *etcd.Observation {
-			if extra == 0 { // ignore the additional observation after a gap
-				calls = append(calls, time.Since(start))
-			}
-			if len(calls) == 3 { // make the third observation slow
-				time.Sleep(4 * time.Second)
-			}
-			return cluster()
-		}
-
-		h := New(Options{Cluster: "prod", Observe: observe})
-		if h.Observed() {
-			t.Error("observed before Run")
-		}
-
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			h.Run(ctx)
-		}()
-
-		time.Sleep(22 * time.Second)
-		synctest.Wait()
-		want := []time.Duration{0, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second}
-		if !slices.Equal(calls, want) {
-			t.Errorf("observed at %v, want %v", calls, want)
-		}
-
-		cancel()
-		<-done
-		if since, last := h.StableSince(); time.Since(since) != 22*time.Second {
-			t.Errorf("stable since %s (%s)", since, last)
-		}
-
-		time.Sleep(maxGap + time.Second)
-		if since, last := h.StableSince(); !since.IsZero() {
-			t.Errorf("stable without an observation for longer than maxGap: %s", last)
-		}
-	})
+	f.write(-10)
+	f.observation.At = time.Now().Add(-time.Second)
+	if reason := f.history.Add(f.observation); reason != "" {
+		t.Errorf("samples were dropped: %s", reason)
+	}
 }

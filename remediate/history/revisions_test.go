@@ -32,11 +32,9 @@ func (f *fixture) wantRevision(ago time.Duration, want int64) {
 // dropped.
 func (f *fixture) wantDropped(want string) {
 	f.Helper()
-	log := f.log.String()
-	dropped := strings.Contains(log, "samples dropped")
 	wantDrop := want != ""
-	if dropped != wantDrop || !strings.Contains(log, want) {
-		f.Fatalf("want samples dropped for the reason %q, got this log:\n%s", want, log)
+	if dropped := f.history.Epoch() > 0; dropped != wantDrop || !strings.Contains(f.dropReason, want) {
+		f.Fatalf("samples were dropped for the reason %q, want %q", f.dropReason, want)
 	}
 }
 
@@ -44,12 +42,12 @@ func (f *fixture) wantDropped(want string) {
 // that it returns nothing when the samples cannot be trusted.
 func TestRevisionAt(t *testing.T) {
 	f := newFixture(t)
-	f.observe(defaultInterval) // revision 1000
+	f.observe(interval) // revision 1000
 	f.write(10)
-	f.observe(defaultInterval)
-	f.observe(defaultInterval)
+	f.observe(interval)
+	f.observe(interval)
 	f.write(10)
-	f.observe(defaultInterval)
+	f.observe(interval)
 
 	f.wantRevision(0, 1020)
 	f.wantRevision(time.Millisecond, 1010)
@@ -57,12 +55,8 @@ func TestRevisionAt(t *testing.T) {
 	f.wantRevision(10*time.Second+1, 1000)
 	f.wantRevision(15*time.Second+1, 0)
 
-	if at, revision, ok := f.history.FirstSample(); !at.Equal(start.Add(defaultInterval)) || revision != 1000 || !ok {
+	if at, revision, ok := f.history.FirstSample(); !at.Equal(start.Add(interval)) || revision != 1000 || !ok {
 		t.Errorf("unexpected first sample: %s, %d, %v", at, revision, ok)
-	}
-	first := Sample{At: start.Add(defaultInterval), ClusterID: 77, Revision: 1000, Term: 5, Index: 9000}
-	if !slices.Equal(f.store.kept, []Sample{first}) {
-		t.Errorf("stored %v, want only %v", f.store.kept, first)
 	}
 
 	// The samples are unusable after the wall clock has jumped.
@@ -81,45 +75,44 @@ func TestRevisionAt(t *testing.T) {
 	f = newFixture(t)
 	f.observation.Members[1].Status.Revision = 990
 	f.observation.Members[2].Status.Revision = 5000
-	f.observe(defaultInterval)
+	f.observe(interval)
 	f.observation.Members[1].Status.Revision = 980
-	f.observe(defaultInterval)
+	f.observe(interval)
 	f.wantRevision(0, 990)
 	f.wantDropped("")
 }
 
 // TestNoSample checks that an observation without a trustworthy revision neither adds a sample nor drops
-// the stored samples.
+// the earlier ones.
 func TestNoSample(t *testing.T) {
 	for name, change := range map[string]func(*fixture){
 		"no quorum": func(f *fixture) {
 			f.stopMember(1)
 			f.stopMember(2)
 		},
-		"two leaders":    func(f *fixture) { f.observation.Members[1].Status.Leader = 2 },
-		"no cluster id":  func(f *fixture) { f.observation.ClusterID = 0 },
-		"no revision":    func(f *fixture) { f.observation.Members[1].Status.Revision = 0 },
-		"no observation": func(f *fixture) { f.observation = nil },
+		"two leaders":  func(f *fixture) { f.observation.Members[1].Status.Leader = 2 },
+		"two clusters": func(f *fixture) { f.observation.Members[1].Status.ClusterID = 78 },
+		"no members":   func(f *fixture) { f.observation = &etcd.Observation{} },
 	} {
-		f := newFixture(t, Sample{At: start.Add(-time.Hour), ClusterID: 77, Revision: 500, Term: 5, Index: 8000})
-		change(f)
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			f.observe(interval)
+			f.write(10)
+			change(f)
 
-		f.observe(defaultInterval)
-		f.wantRevision(0, 0)
-		f.wantDropped("")
-		if len(f.store.kept) != 1 {
-			t.Errorf("%s: stored %v", name, f.store.kept)
-		}
+			f.observe(interval)
+			f.wantRevision(0, 1000)
+			f.wantDropped("")
+		})
 	}
 }
 
-// TestSamplesAreDropped checks that samples are dropped from memory and from the store after a possible restore or a
-// clock jump.
+// TestSamplesAreDropped checks that samples are dropped after a possible restore or a clock jump.
 func TestSamplesAreDropped(t *testing.T) {
 	noQuorum := func(f *fixture) {
 		f.stopMember(1)
 		f.stopMember(2)
-		f.observe(defaultInterval)
+		f.observe(interval)
 		f.startMember(1)
 		f.startMember(2)
 	}
@@ -152,9 +145,12 @@ func TestSamplesAreDropped(t *testing.T) {
 			change: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) },
 			want:   "its revision grew by 1000000000, but its raft index by only 0",
 		},
-		"another cluster": {change: func(f *fixture) { f.observation.ClusterID = 78 }, want: "the cluster ID changed"},
-		"many writes":     {change: func(f *fixture) { f.write(1_400_000) }},
-		"election":        {change: func(f *fixture) { f.elect(2) }},
+		"another cluster": {
+			change: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.ClusterID = 78 }) },
+			want:   "the cluster ID changed",
+		},
+		"many writes": {change: func(f *fixture) { f.write(1_400_000) }},
+		"election":    {change: func(f *fixture) { f.elect(2) }},
 		"restart during an election": {
 			change: func(f *fixture) {
 				f.elect(2)
@@ -196,7 +192,7 @@ func TestSamplesAreDropped(t *testing.T) {
 		"two small clock corrections add up": {
 			change: func(f *fixture) {
 				f.now.wall = f.now.wall.Add(900 * time.Millisecond)
-				f.observe(defaultInterval)
+				f.observe(interval)
 				f.now.wall = f.now.wall.Add(900 * time.Millisecond)
 			},
 			want: "the wall clock jumped by 1.8s",
@@ -205,69 +201,16 @@ func TestSamplesAreDropped(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			for range 12 {
-				f.observe(defaultInterval)
+				f.observe(interval)
 				f.write(10)
 			}
-			f.observe(defaultInterval)
-			if n := len(f.store.kept); n == 0 || f.now.wall.Sub(f.store.kept[n-1].At) > storeInterval {
-				t.Errorf("stored %v at %s", f.store.kept, f.now.wall)
-			}
+			f.observe(interval)
 
 			test.change(f)
-			f.observe(defaultInterval)
+			f.observe(interval)
 			f.wantDropped(test.want)
-			if test.want != "" && len(f.store.kept) != 1 {
-				t.Errorf("stored %v, want only the newest sample", f.store.kept)
-			}
-		})
-	}
-}
-
-// TestRestart checks that stored samples are used only if they are consistent with the first observation.
-func TestRestart(t *testing.T) {
-	at := func(hoursAgo float64, revision int64) Sample {
-		return Sample{
-			At:        start.Add(-time.Duration(hoursAgo * float64(time.Hour))),
-			ClusterID: 77,
-			Revision:  revision,
-			Term:      5,
-			Index:     uint64(revision + 7000),
-		}
-	}
-	foreign := at(1, 500)
-	noIndex := at(1, 500)
-	laterTerm := at(1, 500)
-	foreign.ClusterID = 78
-	noIndex.Index = 0
-	laterTerm.Term = 6
-
-	const inconsistent = "the stored samples are inconsistent"
-	for name, test := range map[string]struct {
-		kept []Sample
-		want string // empty if the samples are used
-	}{
-		"consistent samples":         {kept: []Sample{at(3, 100), at(2, 100), at(1, 1000)}},
-		"another cluster":            {kept: []Sample{foreign}, want: "the cluster ID changed"},
-		"two clusters":               {kept: []Sample{at(3, 100), foreign}, want: inconsistent},
-		"no index":                   {kept: []Sample{noIndex}, want: inconsistent},
-		"times are out of order":     {kept: []Sample{at(1, 100), at(3, 500)}, want: inconsistent},
-		"revisions are out of order": {kept: []Sample{at(3, 500), at(1, 100)}, want: inconsistent},
-		"in the future":              {kept: []Sample{at(3, 100), at(-1, 500)}, want: "the wall clock was set back"},
-		"revision decreased":         {kept: []Sample{at(1, 1001)}, want: "its revision decreased from 1001 to 1000"},
-		"term decreased":             {kept: []Sample{laterTerm}, want: "its raft term decreased from 6 to 5"},
-		"restarted members":          {kept: []Sample{at(3, 100), at(1.5, 1000)}, want: "every voter was started after"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, test.kept...)
-			f.wantRevision(0, 0) // before the first observation
-
-			f.observe(0)
-			f.wantDropped(test.want)
-			f.wantRevision(0, 1000)
-			if test.want == "" {
-				f.wantRevision(150*time.Minute, 100)
-			} else {
-				f.wantRevision(time.Second, 0)
+			if _, isKnown := f.history.RevisionAt(f.now.wall.Add(-time.Second)); isKnown != (test.want == "") {
+				t.Errorf("an earlier revision is known: %t", isKnown)
 			}
 		})
 	}
@@ -277,15 +220,15 @@ func TestRestart(t *testing.T) {
 func TestSampleThinning(t *testing.T) {
 	const (
 		day         = 24 * time.Hour
-		sampleCount = int64(8 * day / defaultInterval) // one day more than maxAge
-		thinEvery   = 60                               // thinning after every sample would make the test slow
+		sampleCount = int64(8 * day / interval) // one day more than maxAge
+		thinEvery   = 60                        // thinning after every sample would make the test slow
 	)
 
-	var kept []Sample
+	var kept []sample
 	now := start
 	for i := int64(1); i <= sampleCount; i++ {
-		now = now.Add(defaultInterval)
-		kept = append(kept, Sample{At: now, Revision: i})
+		now = now.Add(interval)
+		kept = append(kept, sample{at: now, revision: i})
 		if i%thinEvery == 0 {
 			kept = thin(kept, now)
 		}
@@ -296,14 +239,14 @@ func TestSampleThinning(t *testing.T) {
 	}
 
 	for _, age := range []time.Duration{0, 10 * time.Minute, time.Hour, 7 * time.Hour, 3 * day, 7 * day} {
-		i := slices.IndexFunc(kept, func(s Sample) bool { return s.At.After(now.Add(-age)) })
+		i := slices.IndexFunc(kept, func(s sample) bool { return s.at.After(now.Add(-age)) })
 		if i < 0 {
 			i = len(kept)
 		}
-		maxLost := age/50 + defaultInterval // 2% of the age, plus one sampling interval
+		maxLost := age/50 + interval // 2% of the age, plus one sampling interval
 		if i == 0 {
 			t.Errorf("no sample is %s old", age)
-		} else if lost := now.Add(-age).Sub(kept[i-1].At); lost > maxLost {
+		} else if lost := now.Add(-age).Sub(kept[i-1].at); lost > maxLost {
 			t.Errorf("the sample for an age of %s is %s older", age, lost)
 		}
 	}
@@ -334,7 +277,7 @@ func TestRevisionIsNeverReportedEarly(t *testing.T) {
 				st.RaftAppliedIndex = st.RaftIndex
 			}
 			f.observation.Members[random.IntN(3)].Status.Revision = head
-			f.history.add(newView(f.observation), f.now)
+			f.observe(0)
 
 			then := f.now.wall.Add(-time.Duration(random.Int64N(int64(20 * time.Minute))))
 			if old, ok := f.history.RevisionAt(then); ok && written[old].After(then) {

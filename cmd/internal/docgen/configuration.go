@@ -31,7 +31,7 @@ var typeNames = map[string]string{
 	"units.Base2Bytes":            "size",
 	"[]string":                    "list of strings",
 	"[]netip.Prefix":              "list of CIDRs",
-	"labels.Matchers":             "list of matchers",
+	"[]labels.Matchers":           "list of selectors",
 	"[]timeinterval.TimeInterval": "list of time intervals",
 	"Raw":                         "mapping",
 }

@@ -39,11 +39,8 @@ clusters:
 cluster_files: [clusters/*.yml]
 remediation:
   state_dir: /var/lib/etcd_remediator
-  alert_cluster_label: cluster
   bearer_token_file: bearer.token
-  admin_token_file: admin.token
-  election: {enabled: true, prefix: /etcdops/remediator/}
-  max_concurrent_clusters: 1
+  clusters: [prod, tenant-*]
   windows:
     - times: [{start_time: "22:00", end_time: "24:00"}]
       weekdays: ["monday:friday"]
@@ -52,41 +49,31 @@ remediation:
       months: ["january:december"]
       years: ["2020:2100"]
     - weekdays: [saturday, sunday]
-  prometheus: {url: "http://prometheus:9090"}
-  policies:
-    - name: reclaim
-      mode: enforce
-      matchers: ['alertname="EtcdFragmented"']
-      clusters: [prod]
-      action: defrag
+  stable_for: 20m
+  allow_small_cluster: false
+  accept_known_issues: ["14685"]
+  events: {prefix: /registry/events/, accept_opaque_values: false}
+  actions:
+    rescue: {dry_run: false}
+    recover_space: {dry_run: false, prune_events: true, max_keys: 1000000}
+    prune_events:
+      dry_run: true
+      alerts: ['{alertname="EtcdKeysFlood",group="events"}']
+      every: 6h
+      cooldown: 30m
+      older_than: 1h
+    compact:
+      dry_run: false
+      alerts: ['{alertname="EtcdCompactionStalled"}']
+      every: 1h
+      cooldown: 30m
+      keep: 30m
+    defrag:
+      dry_run: false
+      alerts: ['{alertname="EtcdFragmented"}']
+      every: 24h
       cooldown: 12h
-      max_runs_per_day: 2
-      max_duration: 2h
-      stable_for: 20m
-      allow_small_cluster: false
-      accept_known_issues: ["14685"]
-      accept_unknown_disk: false
-      require_queries: ['node_filesystem_avail_bytes{mountpoint="/var/lib/etcd"} > 5e9']
-      defrag: {min_reclaimable: 1GiB, min_fragmentation: 0.5, settle: 1m, move_leader: true, max_pause: 20s}
-    - name: flood
-      mode: approve
-      matchers: ['alertname="EtcdKeysFlood"', 'group="events"']
-      clusters: [prod]
-      action: prune_events
-      require_snapshot: 24h
-      prune_events: {prefix: /registry/events/, older_than: 1h, max_keys: 100000, min_keys: 20000, min_quota_share: 0.2, keys_per_second: 500, accept_opaque_values: false}
-    - name: full
-      matchers: ['alertname="EtcdAlarmNoSpace"']
-      clusters: [prod]
-      action: recover_space
-    - name: prevent
-      matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
-      clusters: [prod]
-      action: recover_space
-      min_quota_used: 0.5
-      compact: {keep: 10m}
-    - name: backup
-      matchers: ['alertname="EtcdBackupStale"', 'store="local"', 'reason!="restore_drill"']
-      clusters: [prod]
-      action: snapshot
-      snapshot: {store: local, keep: 7}
+      min_reclaimable: 1GiB
+      min_fragmentation: 0.5
+      max_pause: 20s
+      settle: 1m

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -17,11 +16,10 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// Election chooses which of several replicas handles a cluster's alerts. It uses etcd's election recipe:
+// Election chooses which of several replicas runs a cluster's recoveries and schedules. It uses etcd's election recipe:
 // each replica writes a key that is attached to its lease, and the oldest key wins. While the NOSPACE alarm
 // is active, leases can be renewed but not granted, so only replicas that joined earlier can take part.
 //
@@ -40,19 +38,8 @@ type Election struct {
 
 // NewElection prepares an election under prefix. Call Run to take part. ttl is truncated to whole seconds
 // and must be at least two seconds.
-func (c *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
-	isDirectory := prefix != "/" && strings.HasSuffix(prefix, "/")
-	if !isDirectory || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
-		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
-	}
-	if name == "" {
-		return nil, errors.New("election: the name must not be empty")
-	}
-	if ttl < 2*time.Second {
-		return nil, fmt.Errorf("election: invalid TTL %s: must be at least 2s", ttl)
-	}
-
-	return &Election{client: c, prefix: prefix, name: name, ttl: ttl, log: log}, nil
+func (c *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) *Election {
+	return &Election{client: c, prefix: prefix, name: name, ttl: ttl, log: log}
 }
 
 // markLeader records that this replica is the leader, as confirmed by a lease renewal sent at the given time.

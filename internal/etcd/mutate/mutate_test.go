@@ -20,22 +20,11 @@ func offlineClient(t *testing.T) *Client {
 	return New(c)
 }
 
-func TestElectionRejectsPrefix(t *testing.T) {
-	for _, prefix := range []string{"", "/", "/etcdops", "/registry/", "/registry/events/"} {
-		if _, err := offlineClient(t).NewElection(prefix, "a", 15*time.Second, slog.Default()); err == nil {
-			t.Errorf("prefix %q was accepted", prefix)
-		}
-	}
-}
-
 // A leader that cannot renew its lease steps down once two-thirds of the TTL has passed since it sent the
 // last successful renewal.
 func TestLeaderStepsDownBeforeLeaseExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e, err := offlineClient(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
+		e := offlineClient(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
 		if e.IsHeld() {
 			t.Fatal("the replica is the leader before the election")
 		}

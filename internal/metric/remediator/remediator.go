@@ -9,56 +9,31 @@ import "github.com/etcdops/etcdops/internal/metric"
 
 const prefix = "etcdops_remediation_"
 
-// Metrics exported by etcd_remediator.
+// Metrics exported by etcd_remediator serve. The action label is rescue, recover_space, prune_events, compact,
+// or defrag. Manual runs are not counted.
 var (
 	Runs = counter(
 		"runs_total",
-		"Total number of finished runs, excluding manual dry runs. The outcome label is succeeded, failed, "+
-			"refused (by a guard), planned (a dry run), nothing_to_do, interrupted (stopped early), "+
-			"awaiting_approval, or expired (can no longer be approved). A run that needs approval is counted "+
-			"again with its final outcome. The policy label is empty for manual runs without a policy.",
-		"cluster", "policy", "action", "outcome",
-	)
-	Refused = counter(
-		"refused_total",
-		"Total number of refused runs, by guard. If several guards refuse a run, the one whose refusal "+
-			"lasts longest is reported. Each retry for the same alert is counted separately.",
-		"cluster", "policy", "guard",
+		"Total number of finished runs. The outcome label is succeeded, failed, refused (by a safety check), "+
+			"planned (a dry run), or nothing_to_do. Each retry is counted.",
+		"cluster", "action", "outcome",
 	)
 	Blocked = gauge(
 		"blocked",
-		"Whether the guard refused the last run for an alert that is still firing. Leaving an alert to the "+
-			"leader does not count as being blocked.",
-		"cluster", "policy", "guard",
-	)
-	LastingRefusals = gauge(
-		"lasting_refusals",
-		"Number of persistent problems that would block the policy if its alert fired, not counting a pause, an "+
-			"open circuit breaker, or an unwritable state file. Updated about once a minute, and 0 until the "+
-			"first check.",
-		"cluster", "policy",
-	)
-	RecentRecoveries = gauge(
-		"recent_recoveries",
-		"Number of NOSPACE alarms that this replica has resolved with the policy in the last hour.",
-		"cluster", "policy",
+		"1 while an action is due but has to wait or was last refused, and absent otherwise. The check label names "+
+			"the cause. The checks unreachable and config mean that the remediator cannot tell whether the action is due.",
+		"cluster", "action", "check",
 	)
 	InProgress = gauge(
 		"in_progress",
-		"Number of runs in progress, excluding those that are waiting to start their first step.",
+		"Whether the action is running.",
 		"cluster", "action",
 	)
-	LastRunTimestamp = gauge(
-		"last_run_timestamp_seconds",
-		"Unix time when the last run with this outcome finished, or 0 if the run history has no such run. The "+
-			"history is limited in size and persists across restarts.",
-		"cluster", "policy", "outcome",
-	)
-	Duration = histogram(
-		"duration_seconds",
-		"Duration of runs in seconds, measured from the start of the first step and including waits between "+
-			"steps. Runs that take no step, such as dry runs, are measured from the start of planning.",
-		"action",
+	LastSuccessTimestamp = gauge(
+		"last_success_timestamp_seconds",
+		"Unix time when this replica last finished a run with the outcome succeeded, or 0 if it never has. "+
+			"The value persists across restarts.",
+		"cluster", "action",
 	)
 	ReclaimedBytes = counter(
 		"reclaimed_bytes_total",
@@ -67,78 +42,29 @@ var (
 	)
 	PrunedKeys = counter(
 		"pruned_keys_total",
-		"Total number of keys deleted by pruning Kubernetes events.",
-		"cluster",
-	)
-	BudgetRemaining = gauge(
-		"budget_remaining",
-		"Number of runs left in the policy's daily budget: max_runs_per_day minus this replica's runs that "+
-			"changed the cluster in the last 24 hours. Recoveries from NOSPACE and rescue snapshots do not "+
-			"count.",
-		"cluster", "policy",
-	)
-	BreakerOpen = gauge(
-		"breaker_open",
-		"Whether the circuit breaker is blocking the policy on the cluster, because its last two runs "+
-			"reclaimed less than a tenth of the expected space. POST /-/resume resets the breaker.",
-		"cluster", "policy",
-	)
-	AlertFiring = gauge(
-		"alert_firing",
-		"Whether an alert that triggers the policy is firing for the cluster.",
-		"cluster", "policy",
-	)
-	ClusterConfigValid = gauge(
-		"cluster_config_valid",
-		"Whether the cluster's configuration is valid and has the credentials and backup stores that its "+
-			"policies need. While the value is 0, the last valid settings are used, if there are any.",
+		"Total number of Kubernetes events deleted.",
 		"cluster",
 	)
 	Paused = gauge(
 		"paused",
-		"Whether remediation is paused for all clusters.",
-	)
-	StateWritable = gauge(
-		"state_writable",
-		"Whether the state file is intact and writable. While the value is 0, only dry runs are allowed.",
+		"Whether this replica is paused for the cluster.",
+		"cluster",
 	)
 	Leader = gauge(
 		"leader",
-		"Whether this replica is the elected leader for at least one cluster. If leader election is disabled, "+
-			"the replica counts as the leader for every cluster that it watches.",
+		"Whether this replica is the cluster's elected replica. A replica that only does dry runs is never elected.",
+		"cluster",
 	)
-	Mode = gauge(
-		"mode",
-		"1 for the mode that the --mode flag selects, and 0 for the other modes. The mode label is plan, "+
-			"approve, or enforce.",
-		"mode",
-	)
-	QueueLength = gauge(
-		"queue_length",
-		"Number of runs that are waiting to start their first step.",
-	)
-	HeartbeatTimestamp = gauge(
-		"heartbeat_timestamp_seconds",
-		"Unix time when the EtcdRemediationHeartbeat alert was last received, or 0 if it has not been "+
-			"received since startup.",
+	DryRun = gauge(
+		"dry_run",
+		"Whether the action is only planned, because of --mode=plan or its dry_run setting.",
+		"cluster", "action",
 	)
 	WebhookRequests = counter(
 		"webhook_requests_total",
-		"Total number of webhook requests, by HTTP status code. Includes POST requests to unknown paths, but "+
-			"not requests that fail TLS or basic authentication.",
+		"Total number of webhook requests, by HTTP status code. Requests that fail TLS or basic authentication "+
+			"are not counted.",
 		"code",
-	)
-	WebhookAlerts = counter(
-		"webhook_alerts_total",
-		"Total number of alerts received, by status (firing or resolved). The matched label is true if a policy "+
-			"matches the alert and applies to its cluster, unknown_cluster if a policy matches but the cluster "+
-			"is unknown or has no valid configuration, and false otherwise.",
-		"status", "matched",
-	)
-	WebhookTruncatedAlerts = counter(
-		"webhook_truncated_alerts_total",
-		"Total number of alerts that Alertmanager omitted from notifications because of its max_alerts "+
-			"setting.",
 	)
 )
 
@@ -146,28 +72,15 @@ var (
 func All() []*metric.Definition {
 	return []*metric.Definition{
 		Runs,
-		Refused,
 		Blocked,
-		LastingRefusals,
-		RecentRecoveries,
 		InProgress,
-		LastRunTimestamp,
-		Duration,
+		LastSuccessTimestamp,
 		ReclaimedBytes,
 		PrunedKeys,
-		BudgetRemaining,
-		BreakerOpen,
-		AlertFiring,
-		ClusterConfigValid,
 		Paused,
-		StateWritable,
 		Leader,
-		Mode,
-		QueueLength,
-		HeartbeatTimestamp,
+		DryRun,
 		WebhookRequests,
-		WebhookAlerts,
-		WebhookTruncatedAlerts,
 	}
 }
 
@@ -177,8 +90,4 @@ func counter(name, help string, labels ...string) *metric.Definition {
 
 func gauge(name, help string, labels ...string) *metric.Definition {
 	return metric.Define(metric.Gauge, prefix+name, help, labels...)
-}
-
-func histogram(name, help string, labels ...string) *metric.Definition {
-	return metric.Define(metric.Histogram, prefix+name, help, labels...)
 }

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remediate
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Command describes how to start etcd_remediator for a cluster, so that a suggested command works when it is
+// pasted. Each flag is one word, such as --cluster=prod.
+type Command struct {
+	Program      []string // such as sudo and ./etcd_remediator
+	ClusterFlags []string // select the cluster
+	ActionFlags  []string // apply only to the run's own action
+}
+
+// Format returns the command with the given arguments and the cluster's flags, in backquotes.
+func (c Command) Format(args ...string) string {
+	return formatCommand(slices.Concat(c.Program, args, c.ClusterFlags)...)
+}
+
+// suggest returns the command that runs an action on this run's cluster. It keeps the operator's other flags if
+// the action is the same.
+func (r *run) suggest(action string, flags ...string) string {
+	flagName := func(flag string) string {
+		name, _, _ := strings.Cut(flag, "=")
+		return strings.Replace(name, "--no-", "--", 1)
+	}
+
+	args := append([]string{"run", action}, flags...)
+	for _, earlier := range r.Command.ActionFlags {
+		isReplaced := slices.ContainsFunc(flags, func(flag string) bool { return flagName(flag) == flagName(earlier) })
+		if action == r.Action && !isReplaced {
+			args = append(args, earlier)
+		}
+	}
+	return r.Command.Format(args...)
+}
+
+// suggestEtcdctl returns an etcdctl command for the member at url, with this cluster's credentials.
+func (r *run) suggestEtcdctl(url string, args ...string) string {
+	tls := r.cluster.Config.TLS
+	auth := r.cluster.Config.Auth
+
+	words := slices.Concat([]string{"etcdctl"}, args, []string{"--endpoints=" + url})
+	for _, flag := range []string{"--cacert=" + tls.CAFile, "--cert=" + tls.CertFile, "--key=" + tls.KeyFile, "--user=" + auth.Username} {
+		if !strings.HasSuffix(flag, "=") {
+			words = append(words, flag)
+		}
+	}
+	return formatCommand(words...)
+}
+
+// plainWord matches text that needs no quoting in a shell.
+var plainWord = regexp.MustCompile(`^[\w./:=,@-]+$`)
+
+// formatCommand quotes the words for a shell where necessary and returns them in backquotes.
+func formatCommand(words ...string) string {
+	var quoted []string
+	for _, word := range words {
+		if !plainWord.MatchString(word) {
+			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+		quoted = append(quoted, word)
+	}
+	return "`" + strings.Join(quoted, " ") + "`"
+}
