@@ -75,7 +75,7 @@ func noSpaceChecks() []check {
 		{name: "agreement", test: checkAgreement},
 		{name: "quorum", test: checkQuorum, patience: electionPatience},
 		{name: "lag", test: checkCaughtUp, steps: defrag, patience: catchUpPatience},
-		{name: "died", test: checkNoneDied, steps: defrag},
+		{name: "died", test: checkNoneDied, steps: defrag, patience: electionPatience},
 		{name: "version", test: checkKnownIssues, steps: all},
 		{name: "upgrade", test: warnOnly(checkSameVersion), steps: all},
 		{name: "restore", test: checkNotRestored, steps: revisions},

@@ -47,7 +47,12 @@ type Cluster struct {
 
 	verifiedRescue atomic.Value // path of the last rescue snapshot that was verified
 
+	// IsElected is whether this replica was the elected one when that was last known.
+	IsElected atomic.Bool
+
 	mu sync.Mutex
+	// healthyInAlarm holds the IDs of the voters that were healthy during the current NOSPACE alarm.
+	healthyInAlarm map[uint64]bool
 	// An observation that began before this time cannot show that a member has survived its defragmentation.
 	defragEndsAt time.Time
 }
@@ -64,6 +69,8 @@ func NewCluster(cfg config.Cluster, state *StateFile, log *slog.Logger) *Cluster
 		history: history.New(),
 		state:   state,
 		log:     log,
+
+		healthyInAlarm: map[uint64]bool{},
 	}
 }
 
@@ -117,21 +124,18 @@ func (c *Cluster) followDefragmentations(o *etcd.Observation) {
 		}
 	}
 
-	for _, m := range o.Voters() {
-		if isKnownToDefragment(m) {
-			c.markUnfinished(m.ID)
-		}
+	if isWritable(o) {
+		clear(c.healthyInAlarm)
 	}
-}
 
-// SuspectLostMembers treats a voter that went down between two observations as if it had died during a
-// defragmentation. A standby calls it while the elected replica is recovering the cluster, because it has to assume
-// the worst if it takes over.
-func (c *Cluster) SuspectLostMembers(before, now *etcd.Observation) {
-	for _, m := range before.HealthyVoters() {
-		if current, isListed := now.Member(m.ID); isListed && !current.Up() {
+	for _, m := range o.Voters() {
+		// A short defragmentation is easy to miss. Unless this replica is the one that acts, it has to assume that a
+		// member that goes down under NOSPACE was being defragmented.
+		wentDown := c.healthyInAlarm[m.ID] && !m.Up()
+		if isKnownToDefragment(m) || (wentDown && !c.IsElected.Load()) {
 			c.markUnfinished(m.ID)
 		}
+		c.healthyInAlarm[m.ID] = m.Up() && (c.healthyInAlarm[m.ID] || (o.NoSpace() && isHealthy(m)))
 	}
 }
 

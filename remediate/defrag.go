@@ -60,7 +60,7 @@ func (r *run) allowDefrag(verb string, members []etcd.MemberState, tentative boo
 	r.allow(line, steps...)
 }
 
-// mayDefragment reports whether the plan includes a member. It does not include those that were skipped at the time.
+// mayDefragment reports whether the plan includes a member.
 func (r *run) mayDefragment(m etcd.MemberState) bool {
 	return slices.ContainsFunc(r.planned, func(s *Step) bool { return s.memberID == m.ID })
 }

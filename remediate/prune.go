@@ -247,6 +247,14 @@ func (r *run) pruneOldestEvents(ctx context.Context, full *fullDatabase) error {
 	}
 	size := full.member.Status.DBSize
 
+	compacted, err := r.compactedRevision(ctx)
+	if err != nil {
+		return err
+	}
+	if compacted != full.revision {
+		return Refuse("plan", "the cluster was compacted again or restored, so the recovery has to start again")
+	}
+
 	// Read the events first. If even deleting all of them would leave the database full, the other keys do not matter.
 	survey := events.NewSurvey(size)
 	if err := r.survey(ctx, client, survey, events.NewCursor(r.prefix, full.revision)); err != nil {

@@ -33,7 +33,11 @@ func (r *run) recoverSpace(ctx context.Context) error {
 	}
 
 	if full != nil && r.report.MaxEvents > 0 {
-		if err := r.pruneOldestEvents(ctx, full); err != nil { // deletes nothing unless that can end the alarm
+		err := r.pruneOldestEvents(ctx, full) // deletes nothing unless that can end the alarm
+		if isRejection(err) {
+			return r.rememberFailure(err)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -55,7 +59,7 @@ func (r *run) recoverSpace(ctx context.Context) error {
 type fullDatabase struct {
 	member   etcd.MemberState
 	revision int64 // of the compaction
-	epoch    int   // in which revision was read
+	epoch    int   // after the defragmentation, which may itself have been a gap in the observations
 
 	refusal *Refusal // names the setting, if any, that keeps pruning from ending the alarm
 }
@@ -70,7 +74,7 @@ func (r *run) planRecovery(ctx context.Context) error {
 	if slices.ContainsFunc(r.observation.HealthyVoters(), r.isMemberFull) {
 		r.allow(fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones), then remove all history",
 			watcherGracePeriod, slowWatcherGracePeriod), &Step{Kind: StepCompact, tentative: true})
-		r.allowDefrag("where a database is full, defragment", leaderLast(r.observation.HealthyVoters()), true)
+		r.allowDefrag("where a database is full, defragment", leaderLast(r.observation.Voters()), true)
 
 		if r.Settings.Actions.RecoverSpace.PruneEvents {
 			if err := r.planLastResort(ctx); err != nil {
@@ -123,7 +127,7 @@ func (r *run) reclaim(ctx context.Context) (*fullDatabase, error) {
 		}
 
 		if m = r.member(m.ID); done[m.ID] && r.isMemberFull(m) && r.observation.LowestQuota() > 0 {
-			return &fullDatabase{member: m, revision: revision, epoch: epoch}, nil
+			return &fullDatabase{member: m, revision: revision, epoch: r.cluster.history.Epoch()}, nil
 		}
 	}
 }
@@ -152,15 +156,10 @@ func (r *run) giveUp(ctx context.Context, full *fullDatabase) error {
 	}
 
 	err := r.explainFull(ctx, full)
-	if r.report.PrunedKeys() == 0 { // otherwise the estimate was too low, and deleting more events may help
-		r.cluster.failedRecovery.Store(&failedRecovery{
-			err:         err,
-			quota:       quota,
-			inUse:       sizesInUse(r.observation),
-			compactedAt: time.Now(),
-		})
+	if r.report.PrunedKeys() > 0 { // the estimate was too low, and deleting more events may help
+		return err
 	}
-	return err
+	return r.rememberFailure(err)
 }
 
 func (r *run) explainFull(ctx context.Context, full *fullDatabase) error {
@@ -238,6 +237,23 @@ type failedRecovery struct {
 	quota       int64
 	inUse       map[uint64]int64 // by the ID of each healthy voter
 	compactedAt time.Time
+}
+
+// rememberFailure keeps the recovery from being repeated until the cluster changes. It returns err.
+func (r *run) rememberFailure(err error) error {
+	r.cluster.failedRecovery.Store(&failedRecovery{
+		err:         err,
+		quota:       r.observation.LowestQuota(),
+		inUse:       sizesInUse(r.observation),
+		compactedAt: time.Now(),
+	})
+	return err
+}
+
+// isRejection reports whether a request failed in a way that a retry would not change.
+func isRejection(err error) bool {
+	_, isRequest := errors.AsType[*etcd.Error](err)
+	return isRequest && !etcd.IsTransient(err)
 }
 
 // checkWorthRetrying returns the error of the last recovery unless the cluster has changed since. Deleted keys free no

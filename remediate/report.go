@@ -158,13 +158,12 @@ func (r *Report) CompletedChange() bool {
 
 // finish sets the outcome from the error that ended the run.
 func (r *Report) finish(err error) {
-	if errors.Is(err, errNoAlarm) {
-		r.Reason = err.Error()
-		err = nil
-	}
 	refusal, isRefusal := errors.AsType[*Refusal](err)
+	r.Err = err
 
 	switch {
+	case errors.Is(err, errNoAlarm): // if the run has taken steps, another actor has ended the outage
+		r.Outcome, r.Reason, r.Err = NothingToDo, err.Error(), nil
 	case isRefusal:
 		r.Outcome, r.RefusedBy, r.Reason = Refused, refusal.Check, refusal.Reason
 		r.addRefusal(refusal)
@@ -180,7 +179,6 @@ func (r *Report) finish(err error) {
 
 	const maxReasonLength = 3000 // enough for an explanation with two commands
 	r.Reason = display.Sanitize(r.Reason, maxReasonLength)
-	r.Err = err
 	r.FinishedAt = time.Now()
 }
 

@@ -192,11 +192,14 @@ func (r *run) planAndExecute(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, maxRunTime, fmt.Errorf("the run has taken more than %s", maxRunTime))
 	defer cancel()
 
-	if err := execute(ctx); err != nil {
-		return cmp.Or(context.Cause(ctx), err)
+	err := execute(ctx)
+	if err != nil && ctx.Err() != nil && !errors.Is(err, ErrMemberDied) {
+		return context.Cause(ctx)
 	}
-	r.announceWarnings()
-	return nil
+	if len(r.report.Steps) > 0 {
+		r.announceWarnings()
+	}
+	return err
 }
 
 // allow adds a line to the plan, along with the steps that the line stands for.
@@ -382,6 +385,10 @@ func (r *run) warn(check, reason string) {
 func (r *run) announceWarnings() {
 	for ; r.announced < len(r.report.Checks); r.announced++ {
 		warning := r.report.Checks[r.announced]
+		if warning.Verdict != VerdictWarn {
+			continue
+		}
+
 		if r.isManual() {
 			r.tell(fmt.Sprintf("warning: %s: %s", warning.Check, warning.Reason))
 		} else {

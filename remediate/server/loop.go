@@ -50,9 +50,7 @@ type loop struct {
 
 	pausedInMemory atomic.Bool // the loop paused itself but could not write the file
 
-	// These fields are only used by the loop's own goroutine.
-	previous     *etcd.Observation
-	quorumLostAt time.Time // zero while the cluster has a quorum or does not respond
+	quorumLostAt time.Time // zero while the cluster has a quorum or does not respond; only used by tick
 
 	mu      sync.Mutex // guards the status of the actions, which HTTP handlers use too
 	actions []*action  // in order of priority
@@ -79,7 +77,6 @@ func (l *loop) run(ctx context.Context) {
 
 	// Campaign after the first observation, which discovers the endpoints. Resign only after the last step.
 	first := l.cluster.Observe(ctx)
-	l.previous = first
 	electionCtx, resign := context.WithCancel(context.WithoutCancel(ctx))
 	defer resign()
 	if slices.ContainsFunc(l.actions, (*action).changesEtcd) {
@@ -114,6 +111,9 @@ func (l *loop) tick(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
+	if electionErr == nil {
+		l.cluster.IsElected.Store(elected == l.server.replica)
+	}
 	isStandby := elected != "" && elected != l.server.replica
 
 	if len(o.Survivors()) == 0 {
@@ -121,10 +121,6 @@ func (l *loop) tick(ctx context.Context) {
 	} else if l.quorumLostAt.IsZero() {
 		l.quorumLostAt = o.At
 	}
-	if isStandby && l.previous.NoSpace() && o.NoSpace() {
-		l.cluster.SuspectLostMembers(l.previous, o)
-	}
-	l.previous = o
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
