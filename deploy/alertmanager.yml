@@ -12,39 +12,25 @@ route:
   repeat_interval: 4h
   routes:
     # remediator: begin
-    # This alert always fires, so the remediator can detect when alerts stop arriving.
-    - matchers: [alertname="EtcdRemediationHeartbeat"]
+    # These alerts trigger maintenance. Once an alert matches a route, it no longer goes to the root
+    # receiver, so operators get it through the severity routes below. Alerts that come from the
+    # API server or have an `etcd_job` label refer to an etcd that the remediator does not manage.
+    - matchers:
+        - alertname=~"EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"
+        - group=~"events|" # of all floods, only those of events
+        - source!="apiserver"
+        - etcd_job=""
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
       group_interval: 1m
-      repeat_interval: 10m # must match triggerRepeatSeconds in mixin/config.libsonnet
-    # These alerts trigger remediation policies. Once an alert matches a route, it no longer goes to
-    # the root receiver, so operators get it through the severity routes below. Alerts that come from
-    # the API server or have an `etcd_job` label refer to an etcd that the remediator does not manage.
-    - matchers:
-        - alertname=~"EtcdAlarmNoSpace|EtcdBackupStale|EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"
-        - source!="apiserver"
-        - etcd_job=""
-      receiver: etcd_remediator
-      group_by: [cluster, alertname] # keeps NOSPACE from waiting for another alert's group_interval
-      group_wait: 10s
-      group_interval: 1m
-      repeat_interval: 10m
+      repeat_interval: 10m # the remediator forgets an alert after 30 minutes without a notification
       continue: true
     - matchers: [alertname="EtcdQuotaLow", severity="critical", source!="apiserver", etcd_job=""]
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
       group_interval: 1m
-      repeat_interval: 10m
-      continue: true
-    # The rescue snapshot must be taken before anyone restarts the surviving member.
-    - matchers: [alertname="EtcdQuorumLost", source!="apiserver", etcd_job=""]
-      receiver: etcd_remediator
-      group_by: [cluster]
-      group_wait: 0s
-      group_interval: 10s
       repeat_interval: 10m
       continue: true
     # remediator: end
@@ -60,7 +46,7 @@ receivers:
   # remediator: begin
   - name: etcd_remediator
     webhook_configs:
-      - url: http://127.0.0.1:10380/api/v1/alerts # add one entry for each replica
+      - url: http://127.0.0.1:10380/api/v1/alerts # one replica is enough
         send_resolved: true
         max_alerts: 100
         http_config:
@@ -75,7 +61,7 @@ receivers:
     webhook_configs:
       - url: http://127.0.0.1:9099/warning
 
-# Inhibited alerts do not reach the remediator either, so never inhibit an alert that a policy needs.
+# Inhibited alerts do not reach the remediator either, so never inhibit an alert that triggers an action.
 inhibit_rules:
   # A critical alert mutes the warning with the same name.
   - source_matchers: [severity="critical"]

@@ -21,7 +21,7 @@ spec:
   ports:
     - {name: https, port: 10380, targetPort: https}
 ---
-# Alertmanager notifies all pods. They elect a leader to act, and each pod keeps its state on its node.
+# The pods elect a leader for recoveries and scheduled maintenance. Each pod keeps its state on its node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -54,55 +54,15 @@ spec:
             kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
             name: prod
           remediation:
-            admin_token_file: /etc/etcdops/web/admin
-            bearer_token_file: /etc/etcdops/web/bearer
-            policies:
-            - action: prune_events
-              clusters:
-              - prod
-              matchers:
-              - alertname="EtcdKeysFlood"
-              - group="events"
-              name: flood
-              prune_events:
-                older_than: 30m
-              require_snapshot: "off"
-            - accept_unknown_disk: true
-              action: recover_space
-              clusters:
-              - prod
-              matchers:
-              - alertname="EtcdAlarmNoSpace"
-              name: full
+            actions:
+              compact: {}
+              defrag:
+                every: 24h
               prune_events: {}
-              require_snapshot: "off"
-            - accept_unknown_disk: true
-              action: recover_space
-              clusters:
-              - prod
-              cooldown: 10m
-              matchers:
-              - alertname="EtcdQuotaLow"
-              - severity="critical"
-              max_runs_per_day: 48
-              min_quota_used: 0.5
-              name: prevent
-              prune_events:
-                older_than: 30m
-              require_snapshot: "off"
-            - accept_unknown_disk: true
-              action: defrag
-              clusters:
-              - prod
-              matchers:
-              - alertname="EtcdFragmented"
-              name: reclaim
-            - action: snapshot
-              clusters:
-              - prod
-              matchers:
-              - alertname="EtcdQuorumLost"
-              name: rescue
+              recover_space:
+                prune_events: true
+              rescue: {}
+            bearer_token_file: /etc/etcdops/web/bearer
             state_dir: /var/lib/etcd_remediator
         etcdops/web.yml: |
           tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
@@ -231,16 +191,16 @@ spec:
   route:
     receiver: discard
     matchers:
-      - {name: alertname, matchType: "=~", value: "EtcdAlarmNoSpace|EtcdFragmented|EtcdKeysFlood|EtcdQuorumLost|EtcdQuotaLow|EtcdRemediationHeartbeat"}
+      - {name: alertname, matchType: "=~", value: "EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood|EtcdQuotaLow"}
       - {name: source, matchType: "!=", value: apiserver}
       - {name: etcd_job, matchType: "=", value: ""}
     routes:
       - receiver: remediator
         matchers:
           - {name: cluster, matchType: "=~", value: "prod"}
-        groupBy: [cluster, alertname]
-        groupWait: 0s # do not delay rescue snapshots
-        groupInterval: 10s
+        groupBy: [cluster]
+        groupWait: 10s
+        groupInterval: 1m
         repeatInterval: 10m
   receivers:
     - name: discard

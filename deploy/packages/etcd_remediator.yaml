@@ -11,9 +11,9 @@ homepage: https://github.com/etcdops/etcdops
 license: Apache-2.0
 description: |
   Automated etcd maintenance
-  Defragments, compacts, deletes old Kubernetes events, takes snapshots
-  and recovers from NOSPACE, either on request or in response to alerts
-  from Alertmanager. It runs in dry-run mode by default.
+  Recovers from NOSPACE and saves a snapshot when the quorum is lost.
+  Defragments, compacts and deletes old Kubernetes events on request, on
+  a schedule or in response to alerts. It runs in dry-run mode by default.
 recommends: [ca-certificates]
 rpm: {buildhost: localhost}
 scripts: {postinstall: postinstall.sh, preremove: preremove.sh, postremove: postremove.sh}

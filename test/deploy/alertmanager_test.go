@@ -21,13 +21,11 @@ import (
 const kubernetesGuide = "install-kubernetes.md"
 
 // TestRoutes checks that every alert goes to the receiver for its severity. Alerts that trigger
-// remediation also go to the remediator, and the heartbeat goes only to the remediator.
+// remediation also go to the remediator.
 func TestRoutes(t *testing.T) {
 	for _, r := range alerts(t, "alerts/*.yaml") {
 		want := r.Labels["severity"]
-		if r.Alert == heartbeat {
-			want = "etcd_remediator"
-		} else if r.isTrigger() {
+		if r.isTrigger() {
 			want = "etcd_remediator," + want
 		}
 
@@ -35,29 +33,31 @@ func TestRoutes(t *testing.T) {
 			t.Errorf("%v is sent to %s, want %s", r.labels(), got, want)
 		}
 	}
+
+	flood := rule{Alert: "EtcdKeysFlood", Labels: map[string]string{"severity": "warning"}}
+	for group, want := range map[string]string{"events": "etcd_remediator,warning", "pods": "warning"} {
+		if got := receivers(t, alertmanagerFile, flood, "cluster=prod", "group="+group); got != want {
+			t.Errorf("a flood of %s is sent to %s, want %s", group, got, want)
+		}
+	}
 }
 
 // TestDocumentedRoutes adds the documented routes to a configuration whose root receiver is a pager.
-// Operators must still receive every alert except the heartbeat.
+// Operators must still receive every alert, and the remediator must receive only its triggers.
 func TestDocumentedRoutes(t *testing.T) {
 	for _, page := range []string{"remediator.md", kubernetesGuide} {
 		t.Run(page, func(t *testing.T) {
 			file := documentedRoutes(t, page)
 			for _, r := range alerts(t, "alerts/*.yaml") {
-				got := receivers(t, file, r, "cluster=prod")
-				isHeartbeat := r.Alert == heartbeat
-				if paged := strings.Contains(got, "pager"); paged == isHeartbeat {
-					t.Errorf("%v is sent to %s", r.labels(), got)
+				got := receivers(t, file, r, "cluster=prod", "group=events")
+				if !strings.Contains(got, "pager") {
+					t.Errorf("%v is sent to %s, and not to the pager", r.labels(), got)
 				}
 
-				// The chart routes only the alerts that its policies match.
-				isUnusedByChart := r.Alert == "EtcdBackupStale" || r.Alert == "EtcdCompactionStalled"
-				if page == kubernetesGuide && isUnusedByChart {
-					continue
-				}
-				needed := isHeartbeat || r.isTrigger()
-				if needed && !strings.Contains(got, remediator) {
-					t.Errorf("%v is sent to %s, and not to the remediator", r.labels(), got)
+				// A route may select by name alone, because the remediator checks the other labels itself.
+				routed := strings.Contains(got, remediator)
+				if routed && !slices.Contains(stack.Triggers, r.Alert) || !routed && r.isTrigger() {
+					t.Errorf("%v is sent to %s", r.labels(), got)
 				}
 			}
 		})
@@ -249,7 +249,7 @@ func TestInhibition(t *testing.T) {
 	for alert := range got {
 		subject, rest, _ := strings.Cut(alert, " ")
 		name, severity, _ := strings.Cut(rest, " ")
-		isEssential := severity == "critical" || name == heartbeat || slices.Contains(stack.Triggers, name)
+		isEssential := severity == "critical" || rule{Alert: name, Labels: map[string]string{"severity": severity}}.isTrigger()
 		if subject != "prod" || isEssential {
 			t.Errorf("%s is inhibited", alert)
 		}

@@ -30,7 +30,7 @@ func loadCompose(t *testing.T, file string) *types.Project {
 }
 
 // TestCompose starts the services in compose.yml without containers. Their volumes become symbolic
-// links under a temporary directory. All Prometheus targets must be up, and the heartbeat must reach
+// links under a temporary directory. All Prometheus targets must be up, and an alert must reach
 // the remediator through Alertmanager.
 func TestCompose(t *testing.T) {
 	binaries := map[string]string{ // by their port in compose.yml
@@ -91,19 +91,21 @@ func TestCompose(t *testing.T) {
 	}
 
 	await(t, "all targets are up", func() error { return stack.TargetsUp(t.Context(), "http://"+addresses["9090"]) })
-	await(t, "the remediator receives the heartbeat", func() error {
+
+	postAlerts(t, "http://"+addresses["9093"], map[string]string{"alertname": "EtcdFragmented", "cluster": "default"})
+	await(t, "the remediator accepts the alert", func() error {
 		text, err := request(t, "GET", "http://"+addresses["10380"]+"/metrics", "")
-		if err == nil && !heartbeatReceived.Match(text) {
-			err = errors.New("no heartbeat")
+		if err == nil && !alertAccepted.Match(text) {
+			err = errors.New("no notification")
 		}
 		return err
 	})
 }
 
 var (
-	heartbeatReceived = regexp.MustCompile(`(?m)^etcdops_remediation_heartbeat_timestamp_seconds [1-9]`)
-	listenFlag        = regexp.MustCompile(`--web\.listen-address=127\.0\.0\.1:(\d+)`)
-	pathFlagValue     = regexp.MustCompile(`=(/[a-z])`)
+	alertAccepted = regexp.MustCompile(`(?m)^etcdops_remediation_webhook_requests_total\{code="200"\} [1-9]`)
+	listenFlag    = regexp.MustCompile(`--web\.listen-address=127\.0\.0\.1:(\d+)`)
+	pathFlagValue = regexp.MustCompile(`=(/[a-z])`)
 )
 
 // startService runs a service's command, with dir in place of the container's root directory. binaries

@@ -29,10 +29,7 @@ var (
 	alertmanagerFile = filepath.Join(root, "deploy", "alertmanager.yml")
 )
 
-const (
-	remediator = "etcd_remediator"
-	heartbeat  = "EtcdRemediationHeartbeat"
-)
+const remediator = "etcd_remediator"
 
 func must(t testing.TB, errs ...error) {
 	t.Helper()

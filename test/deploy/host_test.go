@@ -58,7 +58,7 @@ func TestDefaults(t *testing.T) {
 
 	for name, want := range map[string]string{
 		"etcd_exporter":   "etcdops_exporter_config_last_reload_successful 1",
-		"etcd_remediator": `etcdops_remediation_mode{mode="plan"} 1`,
+		"etcd_remediator": `etcdops_remediation_dry_run{action="recover_space",cluster="default"} 1`,
 	} {
 		dir := t.TempDir()
 		config := readFile(t, units, name+".yml")

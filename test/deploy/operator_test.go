@@ -20,8 +20,7 @@ const defaultInhibition = `
 `
 
 // TestKubePrometheusStack runs Alertmanager with kube-prometheus-stack's default inhibition rules and with
-// the rules from deploy/helm. Neither set mutes the heartbeat, but only the latter keeps one cluster's
-// alerts from muting another's.
+// the rules from deploy/helm. Only the latter keep one cluster's alerts from muting another's.
 func TestKubePrometheusStack(t *testing.T) {
 	text := readFile(t, root, "deploy", "helm", "kube-prometheus-stack-values.yaml")
 	var values struct {
@@ -49,7 +48,6 @@ func TestKubePrometheusStack(t *testing.T) {
 			for _, labels := range []map[string]string{
 				{"alertname": "InfoInhibitor", "severity": "none"},
 				{"alertname": "CPUThrottlingHigh", "severity": "info"},
-				{"alertname": heartbeat, "severity": "none", "cluster": "a"},
 				{"alertname": "EtcdQuotaLow", "severity": "critical", "cluster": "a"},
 				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "b"},
 				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "a", "etcd_job": "job"},
@@ -61,7 +59,7 @@ func TestKubePrometheusStack(t *testing.T) {
 			}
 
 			muted := inhibited(t, config, posted...)
-			if !muted[" CPUThrottlingHigh info"] || muted["a "+heartbeat+" none"] || muted["a EtcdMemberDown warning"] {
+			if !muted[" CPUThrottlingHigh info"] || muted["a EtcdMemberDown warning"] {
 				t.Errorf("the wrong alerts are muted: %v", muted)
 			}
 			for _, subject := range []string{"b", "a/job", "a/member"} {

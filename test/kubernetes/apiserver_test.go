@@ -17,7 +17,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -221,14 +220,17 @@ func TestAPIServerManifests(t *testing.T) {
 	}
 }
 
-// installation is a running exporter and a remediator in enforce mode, both installed from the chart.
+// installation is an exporter and a remediator in enforce mode, both installed from the chart.
 type installation struct {
 	t          testing.TB
+	world      *world
+	objects    *objects
 	exporter   client
 	remediator client
 }
 
-// install installs the chart with additional values in --set syntax.
+// install installs the chart with additional values in --set syntax. It starts only the exporter,
+// so that a test can look at a full database before the remediator frees space.
 func install(t testing.TB, w *world, values ...string) *installation {
 	t.Helper()
 	values = append(values, "remediator.enabled=true,remediator.mode=enforce",
@@ -236,11 +238,12 @@ func install(t testing.TB, w *world, values ...string) *installation {
 		"cluster.exporter_per_member=false") // only the first node has pods
 
 	o := decode(t, kubeadm(t, true).helm(t, strings.Join(values, ",")).manifests)
-	return &installation{
-		t:          t,
-		exporter:   startClient(t, o, w, exporter, exporter),
-		remediator: startClient(t, o, w, remediator, remediator),
-	}
+	return &installation{t: t, world: w, objects: o, exporter: startClient(t, o, w, exporter, exporter)}
+}
+
+func (i *installation) startRemediator() {
+	i.t.Helper()
+	i.remediator = startClient(i.t, i.objects, i.world, remediator, remediator)
 }
 
 func (i *installation) scrape() string {
@@ -262,9 +265,15 @@ func (i *installation) eventCounts() map[string]int {
 	return all
 }
 
-// remediate sends an alert the way Alertmanager does and waits until a run succeeds. The remediator
-// retries refused runs in the meantime.
-func (i *installation) remediate(alert string) {
+// recoverSpace starts the remediator and waits until it has ended the NOSPACE alarm.
+func (i *installation) recoverSpace() {
+	i.t.Helper()
+	i.startRemediator()
+	i.awaitSuccess("recover_space")
+}
+
+// reportFlood sends EtcdKeysFlood the way Alertmanager does.
+func (i *installation) reportFlood() {
 	i.t.Helper()
 	message, err := json.Marshal(map[string]any{
 		"version":  "4",
@@ -273,7 +282,7 @@ func (i *installation) remediate(alert string) {
 		"receiver": "etcd_remediator",
 		"alerts": []any{map[string]any{
 			"status":      "firing",
-			"labels":      map[string]string{"alertname": alert, "cluster": "prod"},
+			"labels":      map[string]string{"alertname": "EtcdKeysFlood", "group": "events", "cluster": "prod"},
 			"startsAt":    time.Now(),
 			"fingerprint": "0123456789abcdef",
 		}},
@@ -284,13 +293,16 @@ func (i *installation) remediate(alert string) {
 	if status != http.StatusOK {
 		i.t.Fatalf("the webhook returned status %d: %s", status, body)
 	}
+}
 
-	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, "a remediation has succeeded", func() error {
-		_, body := i.remediator.get(remediatorURL + "/api/v1/runs")
-		var runs []stack.Run
-		succeeded := func(r stack.Run) bool { return r.Outcome == "succeeded" }
-		if err := json.Unmarshal([]byte(body), &runs); err != nil || !slices.ContainsFunc(runs, succeeded) {
-			return fmt.Errorf("%w: %.3000s", err, body)
+// awaitSuccess waits until a run of the action has succeeded.
+func (i *installation) awaitSuccess(action string) {
+	i.t.Helper()
+	succeeded := regexp.MustCompile(`(?m)^etcdops_remediation_runs_total\{action="` + action + `",.*outcome="succeeded"\} [1-9]`)
+
+	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, action+" has succeeded", func() error {
+		if _, metrics := i.remediator.get(remediatorURL + "/metrics"); !succeeded.MatchString(metrics) {
+			return errors.New("no successful run")
 		}
 		return nil
 	}))
@@ -347,7 +359,7 @@ func (i *installation) awaitEventCounts(a *apiServer) (total int) {
 // that started before the pruning must be able to continue.
 func TestAPIServerEvents(t *testing.T) {
 	const (
-		oldEvents = 6000
+		oldEvents = 20_000 // the remediator leaves fewer events alone
 		newEvents = 300
 	)
 
@@ -357,15 +369,8 @@ func TestAPIServerEvents(t *testing.T) {
 		a.createNamespace(t, fmt.Sprintf("team-%02d", i))
 	}
 
-	const policy = "remediator.policies.flood."
-	i := install(t, w,
-		policy+`matchers={alertname="EtcdKeysFlood"}`,
-		policy+"stable_for=2s",
-		policy+"cooldown=1s",
-		policy+"prune_events.older_than=1m",
-		policy+"prune_events.keys_per_second=10000",
-		policy+"prune_events.min_keys=1000",
-	)
+	i := install(t, w, "remediator.extra.stable_for=2s", "remediator.actions.prune_events.older_than=1m")
+	i.startRemediator()
 
 	a.writeEvents(t, "old", oldEvents)
 	if n := i.awaitEventCounts(a); n != oldEvents {
@@ -382,7 +387,8 @@ func TestAPIServerEvents(t *testing.T) {
 	t.Cleanup(updates.Stop)
 
 	a.writeEvents(t, "new", newEvents)
-	i.remediate("EtcdKeysFlood")
+	i.reportFlood()
+	i.awaitSuccess("prune_events")
 	a.expectAlertMetrics(t)
 	if left := i.awaitEventCounts(a); left != newEvents {
 		t.Errorf("%d events are left, want only the %d new events", left, newEvents)
@@ -412,7 +418,7 @@ func TestAPIServerEvents(t *testing.T) {
 	a.expectAlertMetrics(t)
 }
 
-// TestAPIServerNoSpace fills etcd with updates through the API and recovers with the shipped policy.
+// TestAPIServerNoSpace fills etcd with updates through the API and recovers with the shipped settings.
 // The API server must accept writes again without a restart, and an open watch must not miss a change.
 func TestAPIServerNoSpace(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
@@ -462,7 +468,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 	must(t, err)
 	want = append(want, "DELETED small")
 
-	i.remediate("EtcdAlarmNoSpace")
+	i.recoverSpace()
 	must(t, update())
 
 	for _, change := range want {
@@ -475,7 +481,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 	a.expectHealthy(t)
 }
 
-// TestAPIServerEventFlood fills etcd with events. To recover, the shipped policy deletes some of the
+// TestAPIServerEventFlood fills etcd with events. To recover, the remediator deletes some of the
 // events and compacts a second time. An open watch must receive every delete.
 func TestAPIServerEventFlood(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
@@ -501,7 +507,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 	must(t, err)
 	nextChange := follow(t, updates)
 
-	i.remediate("EtcdAlarmNoSpace")
+	i.recoverSpace()
 	after, err := events.List(t.Context(), metav1.ListOptions{})
 	must(t, err, create())
 

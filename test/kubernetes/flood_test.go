@@ -276,7 +276,7 @@ func TestAPIServerStopFloodNoSpace(t *testing.T) {
 		return nil
 	}))
 
-	release.remediate("EtcdAlarmNoSpace")
+	release.recoverSpace()
 	must(t, background.Wait())
 	must(t, create["ConfigMap"]())
 }

@@ -208,7 +208,7 @@ func TestOperatorLabels(t *testing.T) {
 	}
 }
 
-// TestWebhooks checks that when an alert matches a policy, Alertmanager sends it to the remediator on
+// TestWebhooks checks that Alertmanager sends the alerts that trigger an action to the remediator on
 // every control plane node.
 func TestWebhooks(t *testing.T) {
 	for _, test := range []struct {
@@ -217,14 +217,13 @@ func TestWebhooks(t *testing.T) {
 		hosts  []string
 		routed string // one of the alerts that the route must match
 	}{
-		{name: "node addresses from the cluster", hosts: []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, routed: "EtcdAlarmNoSpace"},
-		{name: "IPv6 address", set: ",nodeAddresses={fd00::1}", hosts: []string{"[fd00::1]"}, routed: "EtcdQuorumLost"},
+		{name: "node addresses from the cluster", hosts: []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, routed: "EtcdFragmented"},
+		{name: "IPv6 address", set: ",nodeAddresses={fd00::1}", hosts: []string{"[fd00::1]"}, routed: "EtcdQuotaLow"},
 		{
-			name: "custom matcher",
-			set: ",nodeAddresses={10.1.0.1},backups.directory=/backups," +
-				`remediator.policies.backup.matchers={alertname="EtcdBackupStale"}`,
+			name:   "custom selector",
+			set:    `,nodeAddresses={10.1.0.1},remediator.actions.defrag.alerts[0]=\{team="a"\,alertname="DiskIsFull"}`,
 			hosts:  []string{"10.1.0.1"},
-			routed: "EtcdBackupStale",
+			routed: "DiskIsFull",
 		},
 	} {
 		spec := decode(t, kubeadm(t, true).helm(t, "remediator.enabled=true"+test.set).manifests).route.Spec
@@ -244,28 +243,31 @@ func TestWebhooks(t *testing.T) {
 	}
 }
 
-// TestPolicyFields overrides individual policy fields with --set.
-func TestPolicyFields(t *testing.T) {
-	const prefix = ",remediator.policies."
-	set := "remediator.enabled=true" +
-		prefix + "prevent.min_quota_used=0.7" +
-		prefix + "prevent.allow_small_cluster=true" +
-		prefix + "flood=null"
+// TestActionFields overrides individual fields of the actions with --set.
+func TestActionFields(t *testing.T) {
+	const set = "remediator.enabled=true,remediator.actions.defrag.min_fragmentation=0.7,remediator.actions.compact=null"
 	o := decode(t, kubeadm(t, true).helm(t, set).manifests)
 	config := parseYAML(t, o.pods[remediator].Annotations["etcdops/etcdops.yml"])
 
-	policies := mapping{}
-	for _, policy := range field[[]any](config, "remediation", "policies") {
-		policies[field[string](policy, "name")] = policy
+	want := mapping{
+		"rescue":        mapping{},
+		"recover_space": mapping{"prune_events": true},
+		"prune_events":  mapping{},
+		"defrag":        mapping{"every": "24h", "min_fragmentation": 0.7},
 	}
-
-	if names := slices.Sorted(maps.Keys(policies)); !slices.Equal(names, []string{"full", "prevent", "reclaim", "rescue"}) {
-		t.Errorf("the policies are %v", names)
+	if got := field[mapping](config, "remediation", "actions"); !reflect.DeepEqual(got, want) {
+		t.Errorf("the actions are %v, want %v", got, want)
 	}
+}
 
-	prevent := field[mapping](policies, "prevent")
-	if prevent["min_quota_used"] != 0.7 || prevent["allow_small_cluster"] != true || prevent["cooldown"] != "10m" {
-		t.Errorf("the policy is %v", prevent)
+// TestShippedActions checks that the chart, the packages, and compose.yml ship the same actions.
+func TestShippedActions(t *testing.T) {
+	want := field[mapping](parseYAML(t, string(read(t, filepath.Join(chartDir, "values.yaml")))), "remediator", "actions")
+
+	for _, file := range []string{composeConfig, "deploy/systemd/etcd_remediator.yml"} {
+		if got := field[mapping](parseYAML(t, readRepoFile(t, file)), "remediation", "actions"); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s has the actions %v, want %v", file, got, want)
+		}
 	}
 }
 
@@ -300,31 +302,30 @@ func TestDrillImage(t *testing.T) {
 // TestInvalidValues checks that the chart rejects an invalid value with an error that points to it.
 func TestInvalidValues(t *testing.T) {
 	for set, want := range map[string]string{
-		"exporter.port=https":                                       "port",
-		"exporter.imagee=x":                                         "imagee",
-		"exporter.args={--config.file=x}":                           "exporter.args",
-		"cluster.name=a b":                                          "name",
-		"backups.directory=backups":                                 "directory",
-		"backups.interval=1day":                                     "interval",
-		"remediator.policies.reclaim.cooldown=12":                   "cooldown",
-		"backups.intervall=1h":                                      "intervall",
-		"backups.directory=/b,exporter.metricsOnly=true":            "backups need the exporter",
-		"nodeAddresses={10.0.0.1:10380}":                            "nodeAddresses",
-		"remediator.mode=act":                                       "mode",
-		"remediator.policies.full.action=reboot":                    "action",
-		"remediator.policies.full.allow_small=true":                 "allow_small",
-		"remediator.policies.full.compact.kep=1m":                   "kep",
-		"remediator.extra.state_dir=/tmp":                           "state_dir",
-		"remediator.enabled=true,remediator.policies.ful.mode=plan": "remediator.policies.ful has no action",
-		"remediator.enabled=true,exporter.metricsOnly=true":         "the remediator needs the exporter",
-		"remediator.enabled=true,nodeSelector.disk=fast":            "nodeAddresses is empty",
-		"remediator.enabled=true,exporter.port=10380":               "remediator.port",
-		"remediator.enabled=true,remediator.policies=null":          "remediator.policies is empty",
-		"drill.enabled=true":                                        "set backups.directory",
-		"drill.enabled=true,backups.directory=/b":                   "drill.node is empty",
-		"drill.enabled=true,backups.directory=/b,drill.node=cp":     `there is no node "cp"`,
-		"fleet.clusters.shop.discover=true":                         "fleet.enabled=true",
-		"fleet.enabled=true,fleet.clusters.prod.discover=true":      "has the same name as this cluster",
+		"exporter.port=https":                                   "port",
+		"exporter.imagee=x":                                     "imagee",
+		"exporter.args={--config.file=x}":                       "exporter.args",
+		"cluster.name=a b":                                      "name",
+		"backups.directory=backups":                             "directory",
+		"backups.interval=1day":                                 "interval",
+		"remediator.actions.defrag.cooldown=12":                 "cooldown",
+		"backups.intervall=1h":                                  "intervall",
+		"backups.directory=/b,exporter.metricsOnly=true":        "backups need the exporter",
+		"nodeAddresses={10.0.0.1:10380}":                        "nodeAddresses",
+		"remediator.mode=act":                                   "mode",
+		"remediator.actions.reboot.dry_run=true":                "reboot",
+		"remediator.actions.rescue.every=1h":                    "every",
+		"remediator.actions.compact.kep=1m":                     "kep",
+		"remediator.extra.state_dir=/tmp":                       "state_dir",
+		"remediator.enabled=true,exporter.metricsOnly=true":     "the remediator needs the exporter",
+		"remediator.enabled=true,nodeSelector.disk=fast":        "nodeAddresses is empty",
+		"remediator.enabled=true,exporter.port=10380":           "remediator.port",
+		"remediator.enabled=true,remediator.actions=null":       "remediator.actions is empty",
+		"drill.enabled=true":                                    "set backups.directory",
+		"drill.enabled=true,backups.directory=/b":               "drill.node is empty",
+		"drill.enabled=true,backups.directory=/b,drill.node=cp": `there is no node "cp"`,
+		"fleet.clusters.shop.discover=true":                     "fleet.enabled=true",
+		"fleet.enabled=true,fleet.clusters.prod.discover=true":  "has the same name as this cluster",
 	} {
 		if _, err := kubeadm(t, true).tryHelm(set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("--set %s: %v, want %q", set, err, want)
@@ -337,20 +338,18 @@ func TestInvalidValues(t *testing.T) {
 func TestSchemaFields(t *testing.T) {
 	var schema mapping
 	must(t, json.Unmarshal(read(t, filepath.Join(chartDir, "values.schema.json")), &schema))
-	policy := field[mapping](schema, "definitions", "policy")
 	setByChart := []string{
 		"name", "path", "objstore", "drill_result_file",
-		"state_dir", "bearer_token_file", "admin_token_file", "policies",
+		"state_dir", "bearer_token_file", "actions",
 	}
 
 	sections := mapping{
-		"clusters[]":             field[mapping](schema, "definitions", "cluster"),
-		"clusters[].backups[]":   field[mapping](schema, "properties", "backups"),
-		"remediation":            field[mapping](schema, "properties", "remediator", "properties", "extra"),
-		"remediation.policies[]": policy,
+		"clusters[]":           field[mapping](schema, "definitions", "cluster"),
+		"clusters[].backups[]": field[mapping](schema, "properties", "backups"),
+		"remediation":          field[mapping](schema, "properties", "remediator", "properties", "extra"),
 	}
-	for _, name := range []string{"defrag", "compact", "prune_events", "snapshot"} {
-		sections["remediation.policies[]."+name] = field[mapping](policy, "properties", name)
+	for name, action := range field[mapping](schema, "definitions", "actions", "properties") {
+		sections["remediation.actions."+name] = action
 	}
 
 	for heading, section := range sections {

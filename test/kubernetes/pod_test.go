@@ -279,7 +279,7 @@ func TestConfiguration(t *testing.T) {
 			// The only expected warnings are the remediator's, about the single-member test cluster.
 			output, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
 			warnings := strings.Count(string(output), "warning: ")
-			expected := strings.Count(string(output), " would be refused on cluster ")
+			expected := strings.Count(string(output), " would be refused: ")
 			if err != nil || warnings > expected {
 				t.Errorf("%s: %q: %v\n%s", name, args, err, output)
 			}

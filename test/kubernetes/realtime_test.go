@@ -29,6 +29,7 @@ func TestSetupsInRealTime(t *testing.T) {
 
 	s.awaitQuiet(10 * time.Minute)
 	s.fillDatabase()
+	s.sendTrigger()
 
 	must(t, s.world.lab.Member(2).Kill())
 	s.awaitAlert("EtcdMemberDown")

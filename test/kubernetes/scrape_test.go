@@ -95,7 +95,7 @@ func TestSecureByDefault(t *testing.T) {
 
 	for workload, url := range map[string]string{
 		exporter:   exporterURL + "/metrics",
-		remediator: remediatorURL + "/api/v1/runs",
+		remediator: remediatorURL + "/",
 	} {
 		c := startClient(t, o, w, workload, workload)
 		if status, body := c.get(url); status != http.StatusOK {

@@ -4,10 +4,12 @@ package kubernetes
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
+	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -124,6 +126,7 @@ func TestSetups(t *testing.T) {
 
 	s.awaitQuiet(time.Minute)
 	s.fillDatabase()
+	s.sendTrigger()
 	s.checkNotifications()
 }
 
@@ -198,7 +201,7 @@ func (s *site) await(what string, hold time.Duration, check func(*setup) error) 
 }
 
 // awaitQuiet waits until every setup has data and has been free of pending and firing alerts for the
-// duration hold. Some alerts are pending at startup, for example, until the first heartbeat arrives.
+// duration hold. Some alerts are pending at startup, until their data has been scraped.
 func (s *site) awaitQuiet(hold time.Duration) {
 	s.await("all targets are scraped", 0, func(s *setup) error {
 		databases := len(s.metrics)
@@ -214,8 +217,7 @@ func (s *site) awaitQuiet(hold time.Duration) {
 		)
 	})
 
-	unexpected := fmt.Sprintf(`ALERTS{alertname!="EtcdRemediationHeartbeat", alertname!~%q}`,
-		strings.Join(s.ignored, "|"))
+	unexpected := fmt.Sprintf(`ALERTS{alertname!~%q}`, strings.Join(s.ignored, "|"))
 	s.await("no alert is pending or firing", hold, func(s *setup) error {
 		return s.prometheus.checkSeriesCount(s.t, unexpected, 0)
 	})
@@ -237,7 +239,7 @@ func (s *site) awaitAlert(name string) {
 	})
 }
 
-// fillDatabase raises the NOSPACE alarm and waits until operators and remediators have received the alert.
+// fillDatabase raises the NOSPACE alarm and waits until operators have received the alert.
 func (s *site) fillDatabase() {
 	must(s.t, s.world.lab.FillToNoSpace(s.t.Context()))
 
@@ -246,12 +248,37 @@ func (s *site) fillDatabase() {
 	must(s.t, err)
 	go repeat(s.t.Context(), s.scaled(5*time.Second), func() { _, _ = client.Put(s.t.Context(), "key", "value") })
 	s.awaitAlert("EtcdAlarmNoSpace")
+}
 
-	s.await("the remediators have received EtcdAlarmNoSpace", 0, func(s *setup) error {
+// sendTrigger checks the routes to the remediators while the database is full. A real trigger takes
+// too long to fire, so it sends one with the labels that EtcdAlarmNoSpace has in each setup.
+func (s *site) sendTrigger() {
+	const trigger = "EtcdCompactionStalled"
+
+	for _, st := range s.setups {
+		if st.apiServerOnly {
+			continue
+		}
+
+		labels := maps.Clone(st.received()["EtcdAlarmNoSpace"][0])
+		labels["alertname"] = trigger
+		labels["severity"] = "warning"
+		body, err := json.Marshal([]mapping{{"labels": labels}})
+		must(s.t, err)
+
+		alertmanager := client{t: s.t, address: st.alertmanager}
+		if status, text := alertmanager.do(http.MethodPost, "http://alertmanager/api/v2/alerts", string(body)); status != http.StatusOK {
+			s.t.Fatalf("%s: Alertmanager returned status %d: %s", st.name, status, text)
+		}
+	}
+	s.awaitAlert(trigger)
+
+	s.await("the compaction is due on every remediator", 0, func(s *setup) error {
 		if !s.remediator || s.unknownEtcd {
 			return nil
 		}
-		return s.prometheus.checkSeriesCount(s.t, `min(etcdops_remediation_alert_firing{policy="full"}) == 1`, 1)
+		const due = `count(etcdops_remediation_blocked{action="compact", check="nospace"}) == count(up{job="etcd_remediator"})`
+		return s.prometheus.checkSeriesCount(s.t, due, 1)
 	})
 }
 
@@ -275,10 +302,8 @@ func (s *site) checkNotifications() {
 		s.t.Run(st.name, func(t *testing.T) {
 			st.checkNoDuplicates(t)
 
-			const unknownCluster = `etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`
-			must(t, st.prometheus.checkSeriesCount(t, "max_over_time("+unknownCluster+"[2h]) > 0", 0))
 			if st.unknownEtcd {
-				must(t, st.prometheus.checkSeriesCount(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
+				must(t, st.prometheus.checkSeriesCount(t, "max_over_time(etcdops_remediation_webhook_requests_total[2h]) > 0", 0))
 			}
 		})
 	}
@@ -291,7 +316,7 @@ func (s *setup) checkNoDuplicates(t *testing.T) {
 	received := s.received()
 	t.Log(s.name+": operators have received", slices.Sorted(maps.Keys(received)))
 
-	for _, name := range []string{"EtcdExporterDown", "EtcdRemediatorUnreachable", "EtcdRemediationHeartbeat"} {
+	for _, name := range []string{"EtcdExporterDown", "EtcdRemediatorUnreachable"} {
 		if received[name] != nil {
 			t.Errorf("operators have received %v", received[name])
 		}

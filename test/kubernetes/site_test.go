@@ -89,9 +89,10 @@ type setup struct {
 	objects      *objects            // most recently applied manifests
 	pods         map[string][]string // addresses on the nodes, by DaemonSet
 
-	prometheus prometheus
-	mu         sync.Mutex
-	notified   map[string]stack.Alert // alerts that operators received, by route, group, and labels
+	prometheus   prometheus
+	alertmanager string // address
+	mu           sync.Mutex
+	notified     map[string]stack.Alert // alerts that operators received, by route, group, and labels
 }
 
 // ownPrometheus and ownAlertmanager are the user's configuration before etcdops is installed.
@@ -134,8 +135,9 @@ func (s *setup) startAlertmanager() {
 	binary, err := stack.Tool(root, "alertmanager")
 	must(s.t, err)
 	file := s.write("alertmanager.yml", s.adapt(s.routing))
-	s.addReplacement("127.0.0.1:9093", startProgram(s.t, binary,
-		"--config.file="+file, "--storage.path="+s.dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address="))
+	s.alertmanager = startProgram(s.t, binary,
+		"--config.file="+file, "--storage.path="+s.dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
+	s.addReplacement("127.0.0.1:9093", s.alertmanager)
 }
 
 func (s *setup) startPrometheus() {

@@ -210,18 +210,17 @@ func TestChartRulesDisabled(t *testing.T) {
 
 func TestChartRulesRejectInvalidValues(t *testing.T) {
 	for set, want := range map[string]string{
-		"alerts.thresholds.floodkeys=1":              "there is no threshold floodkeys; the thresholds are apiserverFailuresCritical, ",
-		"alerts.thresholds.diskReserveMaxBytes=1Gi":  `diskReserveMaxBytes is "1Gi": expected a number without a sign or unit, such as 1000000000`,
-		"alerts.thresholds.floodKeys=-1":             "expected a number",
-		"alerts.thresholds.floodKeys=":               "expected a number",
-		"alerts.thresholds.quotaWarningUsed=80":      "expected a ratio between 0 and 1, such as 0.75",
-		"alerts.thresholds.blockedFor=15":            "expected a positive duration such as 15m",
-		"alerts.thresholds.blockedFor=0m":            "expected a positive duration",
-		"alerts.disabled={Fragmented}":               "there is no alert Fragmented; the alerts are EtcdAlarmNoSpace, ",
-		"alerts.disabled=EtcdFragmented":             "use --set 'alerts.disabled={EtcdFragmented}'",
-		"alerts.disabled={EtcdRemediationHeartbeat}": "disable both or neither",
-		"alerts.labels.severity=page":                "the severity label is set by the rules",
-		"alerts.routingLabels={my-team}":             `"my-team" is not a valid label name`,
+		"alerts.thresholds.floodkeys=1":             "there is no threshold floodkeys; the thresholds are apiserverFailuresCritical, ",
+		"alerts.thresholds.diskReserveMaxBytes=1Gi": `diskReserveMaxBytes is "1Gi": expected a number without a sign or unit, such as 1000000000`,
+		"alerts.thresholds.floodKeys=-1":            "expected a number",
+		"alerts.thresholds.floodKeys=":              "expected a number",
+		"alerts.thresholds.quotaWarningUsed=80":     "expected a ratio between 0 and 1, such as 0.75",
+		"alerts.thresholds.blockedFor=15":           "expected a positive duration such as 15m",
+		"alerts.thresholds.blockedFor=0m":           "expected a positive duration",
+		"alerts.disabled={Fragmented}":              "there is no alert Fragmented; the alerts are EtcdAlarmNoSpace, ",
+		"alerts.disabled=EtcdFragmented":            "use --set 'alerts.disabled={EtcdFragmented}'",
+		"alerts.labels.severity=page":               "the severity label is set by the rules",
+		"alerts.routingLabels={my-team}":            `"my-team" is not a valid label name`,
 	} {
 		_, err := chartRules(t, set, nil)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {

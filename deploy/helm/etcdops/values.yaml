@@ -80,59 +80,32 @@ exporter:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
 
-# A DaemonSet that runs maintenance on etcd when an alert fires.
+# A DaemonSet that ends etcd outages and runs maintenance, on alerts or on a schedule.
 remediator:
   # Install the remediator.
   enabled: false
-  # Default and most permissive mode for runs triggered by alerts: `plan` (dry run), `approve`, or
-  # `enforce`.
+  # `plan` for dry runs only, or `enforce`.
   mode: plan
   # Container image. See `exporter.image`.
   image: {registry: ghcr.io, repository: etcdops/etcd_remediator, tag: "", digest: "", pullPolicy: IfNotPresent}
   # Port to listen on, in the host network.
   port: 10380
-  # Existing Secret for TLS and the API tokens, with the keys tls.crt, tls.key, ca.crt, bearer, and
-  # admin. If empty, the chart creates a Secret and keeps it across upgrades.
+  # Existing Secret for TLS and the webhook's token, with the keys tls.crt, tls.key, ca.crt, and
+  # bearer. If empty, the chart creates a Secret and keeps it across upgrades.
   existingSecret: ""
   # Existing Secret with a dedicated etcd client certificate. See `exporter.certificateSecret`.
   certificateSecret: ""
   # Directory on each node for state and rescue snapshots. Uninstalling the chart does not delete it.
   stateDirectory: /var/lib/etcd_remediator
-  # Policies by name, with the fields of `remediation.policies[]` in docs/configuration.md. Set a
-  # policy to `null` to remove it. If `backups.directory` is set, the chart adds a `backup` policy
-  # for manual snapshots. A remediator can only measure free disk space on its own node. To check
-  # the other nodes too, use `require_queries` instead of `accept_unknown_disk`.
-  policies:
-    reclaim:
-      matchers: ['alertname="EtcdFragmented"']
-      action: defrag
-      accept_unknown_disk: true
-    full:
-      matchers: ['alertname="EtcdAlarmNoSpace"']
-      action: recover_space
-      require_snapshot: "off"
-      accept_unknown_disk: true
-      prune_events: {} # deletes events of any age, but only as a last resort
-    # Frees space before the database is full. Deletes old events only as a last resort.
-    prevent:
-      matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
-      action: recover_space
-      min_quota_used: 0.5
-      cooldown: 10m
-      max_runs_per_day: 48
-      require_snapshot: "off"
-      accept_unknown_disk: true
-      prune_events: {older_than: 30m}
-    flood:
-      matchers: ['alertname="EtcdKeysFlood"', 'group="events"']
-      action: prune_events
-      require_snapshot: "off"
-      prune_events: {older_than: 30m}
-    # Saves a surviving member's data to rescue/ in stateDirectory. This only reads from etcd.
-    rescue:
-      matchers: ['alertname="EtcdQuorumLost"']
-      action: snapshot
-  # Additional `remediation` fields, such as `windows`, `prometheus`, and `election`.
+  # The actions that are on, with the fields of `remediation.actions` in docs/configuration.md. Set
+  # an action to `null` to turn it off.
+  actions:
+    rescue: {}
+    recover_space: {prune_events: true} # deletes events of any age, but only as a last resort
+    prune_events: {}
+    compact: {}
+    defrag: {every: 24h}
+  # Additional `remediation` fields, such as `windows` and `allow_small_cluster`.
   extra: {}
   # Resource requests and limits. The remediator uses up to about 90 MB of memory for one cluster
   # and about 140 MB for 100 clusters.

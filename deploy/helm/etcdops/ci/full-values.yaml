@@ -7,8 +7,8 @@ drill:
 remediator:
   enabled: true
   mode: enforce
-  policies:
-    reclaim: {cooldown: 12h}
+  actions:
+    defrag: {cooldown: 12h}
 alerts:
   thresholds: {quotaWarningUsed: 0.6}
   disabled: [EtcdClockSkew]

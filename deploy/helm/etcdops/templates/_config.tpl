@@ -1,6 +1,6 @@
 {{/* Renders a configuration file. `--set` turns 0.5 into a string, so this unquotes fractional settings. */}}
 {{- define "etcdops.yaml" -}}
-{{ regexReplaceAll `(?m)(min_quota_used|min_quota_share|min_fragmentation): "([0-9.]+)"$` (toYaml .) "${1}: ${2}" }}
+{{ regexReplaceAll `(?m)(min_fragmentation): "([0-9.]+)"$` (toYaml .) "${1}: ${2}" }}
 {{- end }}
 
 {{/* The cluster's backup stores, as a YAML list. */}}
@@ -34,23 +34,16 @@
 {{ toYaml $cluster }}
 {{- end }}
 
-{{/* `remediation.policies`, as a YAML list. */}}
-{{- define "etcdops.policies" -}}
-{{- $byName := deepCopy (required "remediator.policies is empty: keep at least one policy or set remediator.enabled=false" .Values.remediator.policies) -}}
-{{- if and .Values.exporter.enabled .Values.backups.directory -}}
-  {{- $backup := dict "matchers" list "action" "snapshot" "snapshot" (dict "store" "local") "clusters" (list .Values.cluster.name) -}}
-  {{- $_ := set $byName "backup" (mergeOverwrite $backup ($byName.backup | default dict)) -}}
+{{/* `remediation.actions`, without the actions that are set to null. */}}
+{{- define "etcdops.actions" -}}
+{{- $actions := dict -}}
+{{- range $name, $fields := .Values.remediator.actions -}}
+  {{- if kindIs "map" $fields }}{{ $_ := set $actions $name $fields }}{{ end -}}
 {{- end -}}
-
-{{- $clusters := list (.Values.fleet.remediate | ternary "*" .Values.cluster.name) -}}
-{{- $policies := list -}}
-{{- range $name, $fields := $byName -}}
-  {{- if $fields -}}
-    {{- $_ := required (printf "remediator.policies.%s has no action: set an action or check the spelling of the policy name" $name) $fields.action -}}
-    {{- $policies = append $policies (mergeOverwrite (dict "name" $name "clusters" $clusters) $fields) -}}
-  {{- end -}}
+{{- if not $actions -}}
+  {{- fail "remediator.actions is empty: keep at least one action or set remediator.enabled=false" -}}
 {{- end -}}
-{{ toYaml $policies }}
+{{ toYaml $actions }}
 {{- end }}
 
 {{/* The configuration file for the exporter DaemonSet. */}}
@@ -64,8 +57,7 @@
 {{- $remediation := deepCopy .Values.remediator.extra -}}
 {{- $_ := set $remediation "state_dir" .Values.remediator.stateDirectory -}}
 {{- $_ := set $remediation "bearer_token_file" "/etc/etcdops/web/bearer" -}}
-{{- $_ := set $remediation "admin_token_file" "/etc/etcdops/web/admin" -}}
-{{- $_ := set $remediation "policies" (include "etcdops.policies" . | fromYamlArray) -}}
+{{- $_ := set $remediation "actions" (include "etcdops.actions" . | fromYaml) -}}
 
 {{- $config := dict "remediation" $remediation -}}
 {{- if .Values.exporter.enabled -}}

@@ -71,17 +71,13 @@ its `component`. If `discovery` is set, it scrapes the targets that the shards l
   regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
 {{- end }}
 
-{{/* A regular expression that matches the heartbeat alert and the alerts that trigger policies. */}}
+{{/* A regular expression that matches the default triggers and the names in each action's `alerts`. */}}
 {{- define "etcdops.triggers" -}}
-{{- $names := list "EtcdRemediationHeartbeat" -}}
-{{- range include "etcdops.policies" . | fromYamlArray -}}
-  {{- if .matchers -}}
-    {{- $name := "Etcd.+" -}}
-    {{- range .matchers -}}
-      {{- $matcher := `^\s*alertname\s*=~?\s*"?([^"]+)"?\s*$` -}}
-      {{- if regexMatch $matcher . }}{{ $name = regexReplaceAll $matcher . "${1}" }}{{ end -}}
-    {{- end -}}
-    {{- $names = append $names $name -}}
+{{- $names := list "EtcdCompactionStalled" "EtcdFragmented" "EtcdKeysFlood" "EtcdQuotaLow" -}}
+{{- $matcher := `^(?:.*[{,])?\s*alertname\s*=~?\s*"?([^",}]+).*$` -}}
+{{- range include "etcdops.actions" . | fromYaml -}}
+  {{- range .alerts -}}
+    {{- $names = append $names (regexMatch $matcher . | ternary (regexReplaceAll $matcher . "${1}") "Etcd.+") -}}
   {{- end -}}
 {{- end -}}
 {{ $names | uniq | sortAlpha | join "|" }}
@@ -94,7 +90,7 @@ its `component`. If `discovery` is set, it scrapes the targets that the shards l
 
 {{/* The route that still delivers etcd alerts to the root receiver. It must be the last route. */}}
 {{- define "etcdops.lastRoute" -}}
-- matchers: [alertname=~"Etcd.+", severity!="none"]
+- matchers: [alertname=~"Etcd.+"]
 {{- end }}
 
 {{/* TLS and authentication settings for connecting to a component. The arguments are the root context and the component. */}}
@@ -170,12 +166,10 @@ route:
       routes:
         - matchers: [{{ printf "cluster=~%q" (include "etcdops.remediatedClusters" .) | squote }}]
           receiver: etcdops_remediator
-          group_by: [cluster, alertname]
-          group_wait: 0s # do not delay rescue snapshots
-          group_interval: 10s
+          group_by: [cluster]
+          group_wait: 10s
+          group_interval: 1m
           repeat_interval: 10m
-    - matchers: [alertname="EtcdRemediationHeartbeat"]
-      receiver: etcdops_discard
     # Your own routes go here. Keep the following route last. Without it, alerts that matched the
     # first route would not reach the root receiver.
     {{- include "etcdops.lastRoute" . | nindent 4 }}

@@ -65,9 +65,6 @@ The rule groups as a YAML list, with the `alerts` values applied. The argument i
     {{- fail (printf "alerts.disabled: there is no alert %v; the alerts are %s" . ($names | uniq | sortAlpha | join ", ")) }}
   {{- end }}
 {{- end }}
-{{- if and .Values.remediator.enabled (has "EtcdRemediationHeartbeat" $disabled) (not (has "EtcdRemediatorUnreachable" $disabled)) }}
-  {{- fail "alerts.disabled: without EtcdRemediationHeartbeat, EtcdRemediatorUnreachable always fires; disable both or neither" }}
-{{- end }}
 
 {{- toYaml $groups }}
 {{- end }}

@@ -109,9 +109,9 @@ spec:
       - receiver: remediator
         matchers:
           - {name: cluster, matchType: "=~", value: {{ include "etcdops.remediatedClusters" . | quote }}}
-        groupBy: [cluster, alertname]
-        groupWait: 0s # do not delay rescue snapshots
-        groupInterval: 10s
+        groupBy: [cluster]
+        groupWait: 10s
+        groupInterval: 1m
         repeatInterval: 10m
   receivers:
     - name: discard

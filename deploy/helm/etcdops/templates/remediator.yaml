@@ -19,7 +19,7 @@
 {{- if and .Values.enabled .Values.remediator.enabled }}
 {{- $component := list . "remediator" }}
 {{- $files := include "etcdops.remediatorFiles" . }}
-# Alertmanager notifies all pods. They elect a leader to act, and each pod keeps its state on its node.
+# The pods elect a leader for recoveries and scheduled maintenance. Each pod keeps its state on its node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

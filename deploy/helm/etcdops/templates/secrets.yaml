@@ -36,7 +36,6 @@ data:
   {{- else }}
   {{- include "etcdops.newCertificate" (list $ $component) | nindent 2 }}
   bearer: {{ randAlphaNum 40 | b64enc }}
-  admin: {{ randAlphaNum 40 | b64enc }}
   {{- end }}
 {{- end }}
 {{- end }}
