@@ -114,7 +114,7 @@ var faults = []fault{
 		name:   "The newest backup is three intervals old",
 		lab:    single,
 		want:   []string{"EtcdBackupStale"},
-		cause:  staleBackup.cause,
+		cause:  ageBackups,
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.TakeBackup(ctx) },
 	},
 	{

@@ -100,7 +100,6 @@ func (e *experiment) start(programs string) {
 		Lab:            e.lab,
 		Scale:          float64(e.scale),
 		ScrapeInterval: e.scaled(shippedInterval),
-		RepeatInterval: stack.ShippedRepeat,
 		Mode:           "plan",
 		Config: strings.NewReplacer( // Restore the exporter's default intervals.
 			"/registry/, interval: 1s", "/registry/, interval: "+e.scaled(time.Minute).String(),

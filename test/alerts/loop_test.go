@@ -13,95 +13,75 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// problem is an etcd problem that the remediator solves.
+// recovered is the alert that reports an outage that the remediator has ended.
+const recovered = "EtcdRecoveredFromNoSpace"
+
+// problem is an etcd problem whose alert triggers an action.
 type problem struct {
-	name     string
-	cause    func(context.Context, *stack.Stack) error
-	alert    string
-	receiver string // The Alertmanager receiver that is notified.
-	policy   string // The policy that solves the problem.
+	name   string
+	cause  func(context.Context, *stack.Stack) error
+	alert  string
+	action string
 }
 
 var (
 	fragmentation = problem{
-		name:     "fragmentation",
-		cause:    func(ctx context.Context, s *stack.Stack) error { return s.Fragment(ctx, 24) },
-		alert:    "EtcdFragmented",
-		receiver: "warning",
-		policy:   "reclaim",
-	}
-	staleBackup = problem{
-		name:     "stale backup",
-		cause:    func(_ context.Context, s *stack.Stack) error { return s.AgeBackups(3 * time.Hour) },
-		alert:    "EtcdBackupStale",
-		receiver: "warning",
-		policy:   "backup",
+		name:   "fragmentation",
+		cause:  func(ctx context.Context, s *stack.Stack) error { return s.Fragment(ctx, 24) },
+		alert:  "EtcdFragmented",
+		action: "defrag",
 	}
 	flood = problem{
-		name:     "flood of events",
-		cause:    func(ctx context.Context, s *stack.Stack) error { return s.Flood(ctx, 6000) },
-		alert:    "EtcdKeysFlood",
-		receiver: "warning",
-		policy:   "flood",
-	}
-	noSpace = problem{
-		name:     "no space",
-		cause:    func(ctx context.Context, s *stack.Stack) error { return s.Fill(ctx) },
-		alert:    "EtcdAlarmNoSpace",
-		receiver: "critical",
-		policy:   "full",
+		name:   "flood of events",
+		cause:  func(ctx context.Context, s *stack.Stack) error { return s.Flood(ctx, 21_000) },
+		alert:  "EtcdKeysFlood",
+		action: "prune_events",
 	}
 )
 
-// TestLoop causes several problems in one cluster. For each one, an alert fires, Alertmanager
-// notifies operators and the remediator, the remediator solves the problem, and the alert resolves.
+// TestLoop causes several problems in one cluster. The remediator solves them, and operators are notified.
 func TestLoop(t *testing.T) {
 	began := time.Now()
 	s := start(t, stack.Options{
 		Scale:          scale,
 		ScrapeInterval: scrapeInterval,
-		MixinConfig:    map[string]string{"floodKeys": "5000"},
+		MixinConfig:    map[string]string{"floodKeys": "20000"},
 	})
 
-	t.Run("at the same time", func(t *testing.T) {
-		t.Run(fragmentation.name, func(t *testing.T) {
-			t.Parallel()
-			testProblem(t, s, fragmentation)
-		})
-		t.Run("others", func(t *testing.T) {
-			t.Parallel()
-			t.Run(staleBackup.name, func(t *testing.T) { testProblem(t, s, staleBackup) })
-			t.Run(flood.name, func(t *testing.T) { testProblem(t, s, flood) })
-		})
-	})
-
-	t.Run(noSpace.name, func(t *testing.T) {
-		testProblem(t, s, noSpace)
-		must(t, s.Write(t.Context()))
-	})
-
+	t.Run(fragmentation.name, func(t *testing.T) { testProblem(t, s, fragmentation) })
+	t.Run(flood.name, func(t *testing.T) { testProblem(t, s, flood) })
+	t.Run("no space", func(t *testing.T) { testNoSpace(t, s) })
 	t.Run("member down", func(t *testing.T) { testBlocked(t, s) })
-	t.Run("webhook unreachable", func(t *testing.T) { testUnreachable(t, s) })
+	t.Run("stale backup", func(t *testing.T) { testStaleBackup(t, s) })
+	t.Run("remediator down", func(t *testing.T) { testUnreachable(t, s) })
 	t.Run("dashboards", func(t *testing.T) { testDashboards(t, s, began) })
-
-	isHeartbeat := func(n stack.Notice) bool { return n.Name() == heartbeat }
-	if slices.ContainsFunc(s.Receiver.Notices(time.Time{}), isHeartbeat) {
-		t.Error("operators were notified of the heartbeat")
-	}
 }
 
+// testProblem expects that an alert fires, Alertmanager notifies operators and the remediator, the
+// remediator solves the problem, and the alert resolves.
 func testProblem(t *testing.T, s *stack.Stack, p problem) {
 	l := cause(t, s, p.cause)
 
 	l.awaitFiring(p.alert)
-	l.awaitNotification(p.receiver, "firing", p.alert)
+	l.awaitNotification("warning", "firing", p.alert)
 
-	l.awaitRun(p.policy, "succeeded")
+	l.awaitSuccess(p.action)
 	l.awaitResolved(p.alert)
-	l.awaitNotification(p.receiver, "resolved", p.alert)
+	l.awaitNotification("warning", "resolved", p.alert)
 }
 
-// testBlocked causes a flood while a member is down. A guard refuses to delete events until the
+// testNoSpace fills the database. The recovery needs no alert, and operators learn of it afterward.
+func testNoSpace(t *testing.T, s *stack.Stack) {
+	l := cause(t, s, func(ctx context.Context, s *stack.Stack) error { return s.Fill(ctx) })
+
+	l.awaitSuccess("recover_space")
+	must(t, s.Write(t.Context()))
+
+	l.awaitNotification("warning", "firing", recovered)
+	l.awaitResolved("EtcdAlarmNoSpace")
+}
+
+// testBlocked causes a flood while a member is down. The remediator deletes no events until the
 // member is back up.
 func testBlocked(t *testing.T, s *stack.Stack) {
 	member := s.Lab.Member(0)
@@ -110,29 +90,39 @@ func testBlocked(t *testing.T, s *stack.Stack) {
 	})
 
 	l.awaitFiring(flood.alert)
-	if run := l.awaitRun(flood.policy, "refused"); !slices.Contains(run.RefusedBy(), "health") {
-		t.Errorf("refused by %v: %s", run.RefusedBy(), run.Reason)
-	}
-
 	l.awaitFiring("EtcdRemediationBlocked")
 	l.awaitNotification("warning", "firing", "EtcdRemediationBlocked")
 
+	isNew := func(step stack.Entry) bool { return step.Time.After(l.began) }
+	if steps := s.Steps(); slices.ContainsFunc(steps, isNew) {
+		t.Errorf("the remediator changed etcd while a member was down: %+v", steps)
+	}
+
 	must(t, member.Restart(t.Context()))
-	l.awaitRun(flood.policy, "succeeded")
+	l.awaitSuccess(flood.action)
 	l.awaitResolved(flood.alert)
 	l.awaitResolved("EtcdRemediationBlocked")
 }
 
-// testUnreachable gives Alertmanager the wrong address for the remediator.
+func ageBackups(_ context.Context, s *stack.Stack) error { return s.AgeBackups(3 * time.Hour) }
+
+// testStaleBackup ages the backups, and takes a new one when operators have been notified.
+func testStaleBackup(t *testing.T, s *stack.Stack) {
+	l := cause(t, s, ageBackups)
+	l.awaitNotification("warning", "firing", "EtcdBackupStale")
+
+	must(t, s.TakeBackup(t.Context()))
+	l.awaitNotification("warning", "resolved", "EtcdBackupStale")
+}
+
+// testUnreachable stops the remediator.
 func testUnreachable(t *testing.T, s *stack.Stack) {
-	l := cause(t, s, func(ctx context.Context, s *stack.Stack) error {
-		return s.RouteWebhook(ctx, "http://127.0.0.1:1")
-	})
+	l := cause(t, s, func(_ context.Context, s *stack.Stack) error { return s.Remediator.Stop() })
 
 	l.awaitFiring("EtcdRemediatorUnreachable")
 	l.awaitNotification("warning", "firing", "EtcdRemediatorUnreachable")
 
-	must(t, s.RouteWebhook(t.Context(), s.Remediator.URL))
+	must(t, s.StartRemediator(t.Context()))
 	l.awaitResolved("EtcdRemediatorUnreachable")
 }
 
@@ -196,25 +186,17 @@ func (l *timeline) awaitResolved(alert string) {
 	l.await(alert+" is resolved", func() error { return l.checkFiring(alert, false) })
 }
 
-// awaitRun waits for a run of the policy with the given outcome, and returns it.
-func (l *timeline) awaitRun(policy, outcome string) (found stack.Run) {
+// awaitSuccess waits until a run of the action has succeeded.
+func (l *timeline) awaitSuccess(action string) {
 	l.t.Helper()
 
-	l.await(fmt.Sprintf("policy %s has a run with outcome %s", policy, outcome), func() error {
-		runs, err := l.Runs(l.t.Context())
-		if err != nil {
-			return err
-		}
-
-		at := slices.IndexFunc(runs, func(r stack.Run) bool {
-			return r.Policy == policy && r.Outcome == outcome && !r.AcceptedAt.Before(l.began)
-		})
-		if at < 0 {
+	matches := func(r stack.Entry) bool {
+		return r.Action == action && r.Outcome == "succeeded" && r.Time.After(l.began)
+	}
+	l.await(action+" succeeds", func() error {
+		if runs := l.Runs(); !slices.ContainsFunc(runs, matches) {
 			return fmt.Errorf("no matching run in %+v", runs)
 		}
-
-		found = runs[at]
 		return nil
 	})
-	return found
 }

@@ -27,9 +27,6 @@ const (
 
 	// scrapeInterval is the scrape and evaluation interval at that scale.
 	scrapeInterval = 500 * time.Millisecond
-
-	// heartbeat is the alert that always fires.
-	heartbeat = "EtcdRemediationHeartbeat"
 )
 
 // must fails the test if any of the errors is not nil.

@@ -24,7 +24,7 @@ import (
 
 const (
 	preventionQuota = 64 << 20
-	// oldEvents take up about 45% of the quota, so that compacting alone is not enough. There are
+	// oldEvents take up about 45% of the quota, which leaves little room for the history. There are
 	// too few of them to trigger EtcdKeysFlood.
 	oldEvents = 14_000
 
@@ -37,7 +37,7 @@ const (
 )
 
 // TestPrevention fills a database with history and old events in real time, and checks that the
-// shipped rules, routes and policies prevent NOSPACE. Prometheus and the remediator start without
+// shipped rules, routes and actions prevent NOSPACE. Prometheus and the remediator start without
 // any history.
 func TestPrevention(t *testing.T) {
 	s := start(t, stack.Options{
@@ -91,20 +91,15 @@ func TestPrevention(t *testing.T) {
 	}
 
 	for _, n := range s.Receiver.Notices(began) {
-		if n.Name() == noSpace.alert {
+		if n.Name() == "EtcdAlarmNoSpace" || n.Name() == recovered {
 			t.Errorf("%s is %s", n.Name(), n.Status)
 		}
 	}
 
-	runs, err := s.Runs(t.Context())
-	must(t, err)
-
-	isPrune := func(step stack.Step) bool { return step.Action == "prune_events" && step.Keys > 0 }
-	pruned := slices.ContainsFunc(runs, func(r stack.Run) bool {
-		return r.Policy == "prevent" && r.Outcome == "succeeded" && slices.ContainsFunc(r.Steps, isPrune)
-	})
-	if !pruned {
-		t.Error("no successful run of the prevent policy deleted events")
+	// Only an alert starts a compaction, because the shipped action has no schedule.
+	compacted := func(r stack.Entry) bool { return r.Action == "compact" && r.Outcome == "succeeded" }
+	if !slices.ContainsFunc(s.Runs(), compacted) {
+		t.Error("no compaction has succeeded")
 	}
 }
 
@@ -170,13 +165,11 @@ func logPrevention(t *testing.T, s *stack.Stack, began time.Time) {
 		t.Logf("%4.1f min  %s (%s) is %s", n.At.Sub(began).Minutes(), n.Name(), n.To, n.Status)
 	}
 
-	runs, err := s.Runs(t.Context())
-	must(t, err)
-	for _, r := range slices.Backward(runs) {
-		t.Logf("%4.1f min  run of %s: %s: %s", r.AcceptedAt.Sub(began).Minutes(), r.Policy, r.Outcome, r.Reason)
-		for _, step := range r.Steps {
-			t.Logf("%4.1f min    %s %s: %d keys, %d to %d bytes %s",
-				step.StartedAt.Sub(began).Minutes(), step.Action, step.Member, step.Keys, step.BeforeBytes, step.AfterBytes, step.Error)
-		}
+	for _, r := range s.Runs() {
+		t.Logf("%4.1f min  run of %s: %s: %s", r.Time.Sub(began).Minutes(), r.Action, r.Outcome, r.Reason)
+	}
+	for _, step := range s.Steps() {
+		t.Logf("%4.1f min  step %s %s: %d keys, %d to %d bytes",
+			step.Time.Sub(began).Minutes(), step.Step, step.Member, step.Keys, step.BeforeBytes, step.AfterBytes)
 	}
 }

@@ -59,8 +59,7 @@ func TestSoak(t *testing.T) {
 		time.Sleep(time.Second)
 	}
 
-	runs, err := s.Runs(t.Context())
-	must(t, err)
+	runs := s.Runs()
 
 	// Alerts that fired during startup may still be reported as resolved.
 	notices := slices.DeleteFunc(s.Receiver.Notices(began), func(n stack.Notice) bool { return n.Status == "resolved" })
@@ -105,7 +104,7 @@ func firing(t *testing.T, prometheus *stack.Program) map[string]stack.Alert {
 
 	all := map[string]stack.Alert{}
 	for _, a := range alerts {
-		if a.State == "firing" && a.Name() != heartbeat {
+		if a.State == "firing" {
 			all[a.Name()+" ("+a.Labels["severity"]+")"] = a
 		}
 	}
@@ -120,7 +119,6 @@ func awaitQuiet(t *testing.T, s *stack.Stack) {
 		alerts, err := s.Alerts(t.Context())
 		must(t, err)
 
-		alerts = slices.DeleteFunc(alerts, func(a stack.Alert) bool { return a.Name() == heartbeat })
 		if len(alerts) > 0 {
 			return fmt.Errorf("%d alerts, the first is %s: %v", len(alerts), alerts[0].State, alerts[0].Labels)
 		}

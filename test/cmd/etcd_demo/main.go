@@ -40,7 +40,7 @@ func main() {
 	app.HelpFlag.Short('h')
 	app.Flag("root", "Root directory of the repository, after make build and make tools.").Default(".").StringVar(&f.root)
 	app.Flag("after", "How long to wait for input before causing a flood of events.").Default("1m").DurationVar(&f.after)
-	app.Flag("events", "Number of events in a flood.").Default("20000").IntVar(&f.events)
+	app.Flag("events", "Number of events in a flood.").Default("25000").IntVar(&f.events)
 	app.Flag("once", "Exit after the first problem is resolved.").BoolVar(&f.once)
 	kingpin.MustParse(app.Parse(os.Args[1:]))
 
@@ -57,14 +57,18 @@ var problems = map[string]func(ctx context.Context, f *flags, s *stack.Stack) er
 	"":  func(ctx context.Context, f *flags, s *stack.Stack) error { return s.Flood(ctx, f.events) },
 	"f": func(ctx context.Context, _ *flags, s *stack.Stack) error { return s.Fragment(ctx, 24) },
 	"n": func(ctx context.Context, _ *flags, s *stack.Stack) error { return s.Fill(ctx) },
-	"b": func(_ context.Context, _ *flags, s *stack.Stack) error { return s.AgeBackups(3 * time.Hour) },
 }
+
+// watchedAlerts lists the alerts that the problems cause. Others may only be firing because of the scaled durations.
+var watchedAlerts = []string{"EtcdKeysFlood", "EtcdFragmented", "EtcdAlarmNoSpace", recovered}
+
+// recovered keeps firing for a while after the problem is resolved.
+const recovered = "EtcdRecoveredFromNoSpace"
 
 const usage = `
   Enter     a flood of Kubernetes events
   f Enter   fragmented databases
   n Enter   full databases (NOSPACE)
-  b Enter   old backups
   Ctrl-C    exit
 `
 
@@ -79,7 +83,7 @@ func run(ctx context.Context, f *flags, in io.Reader, out io.Writer) (err error)
 		Root:        root,
 		Scale:       scale,
 		Log:         log,
-		MixinConfig: map[string]string{"floodKeys": "5000"},
+		MixinConfig: map[string]string{"floodKeys": "20000"},
 	})
 	if err != nil {
 		return err
@@ -149,11 +153,13 @@ func interact(ctx context.Context, f *flags, in io.Reader, w *watcher) error {
 
 // watcher polls the stack and prints what has changed.
 type watcher struct {
-	stack  *stack.Stack
-	log    func(string, ...any)
-	began  time.Time
-	seen   map[string]string // state by alert, run or step
-	active bool              // whether an alert was firing or a run was in progress at the last update
+	stack      *stack.Stack
+	log        func(string, ...any)
+	began      time.Time
+	seen       map[string]string // state by component and subject
+	runs       int               // number of runs that have been printed
+	steps      int               // number of steps that have been printed
+	remediated bool              // whether a run has succeeded since the last problem was resolved
 }
 
 // printIfChanged prints a state if it differs from the previous one.
@@ -163,13 +169,17 @@ func (w *watcher) printIfChanged(component, subject, state string) {
 	}
 
 	w.seen[component+subject] = state
+	w.print(component, subject+" "+state)
+}
+
+func (w *watcher) print(component, text string) {
 	if !w.began.IsZero() {
-		w.log("%6.1f s  %-12s  %s %s", time.Since(w.began).Seconds(), component, subject, state)
+		w.log("%6.1f s  %-12s  %s", time.Since(w.began).Seconds(), component, text)
 	}
 }
 
-// update prints what has changed, and reports whether the problem has just been resolved: no alert is
-// firing anymore, and no run is in progress. An alert can resolve before its run has finished.
+// update prints what has changed, and reports whether the problem has just been resolved: a run has
+// succeeded, and no alert is firing anymore. An alert can resolve before its run has finished.
 func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 	if events, err := w.stack.Events(ctx); err == nil { // etcd may be overloaded
 		w.printIfChanged("etcd", "events:", fmt.Sprintf("about %d thousand", (events+500)/1000))
@@ -181,34 +191,41 @@ func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 	}
 
 	firing := false
-	for _, name := range stack.Triggers { // other alerts may only be firing because of the scaled durations
+	for _, name := range watchedAlerts {
 		isFiring := func(a stack.Alert) bool { return a.Name() == name && a.State == "firing" }
 		state := ""
 		if slices.ContainsFunc(alerts, isFiring) {
 			state = "firing"
-			firing = true
+			firing = firing || name != recovered
 		} else if w.seen["Prometheus"+name] == "firing" {
 			state = "resolved"
 		}
 		w.printIfChanged("Prometheus", name, state)
 	}
 
-	runs, err := w.stack.Runs(ctx)
-	for _, r := range slices.Backward(runs) {
-		outcome := strings.ReplaceAll(r.Outcome, "_", " ")
-		w.printIfChanged("remediator", r.Action+" (run "+r.ID+")", strings.TrimSpace(outcome+" "+r.Reason))
-		for _, step := range r.Steps {
-			if step.BeforeBytes > 0 && step.AfterBytes > 0 {
-				sizes := fmt.Sprintf("from %d to %d MiB", step.BeforeBytes>>20, step.AfterBytes>>20)
-				w.printIfChanged("remediator", step.Action+" "+step.Member, sizes)
-			}
+	w.printRemediator()
+	if firing || !w.remediated {
+		return false, nil
+	}
+
+	w.remediated = false
+	return true, nil
+}
+
+// printRemediator prints the defragmentations and the runs that have finished since the last call.
+func (w *watcher) printRemediator() {
+	runs := w.stack.Runs() // read first, so that no run is printed before its steps
+
+	for _, step := range w.stack.Steps()[w.steps:] {
+		w.steps++
+		if step.Step == "defrag" {
+			w.print("remediator", fmt.Sprintf("defrag %s from %d to %d MiB", step.Member, step.BeforeBytes>>20, step.AfterBytes>>20))
 		}
 	}
 
-	running := slices.ContainsFunc(runs, func(r stack.Run) bool { return r.Outcome == "" && len(r.Steps) > 0 })
-	active := firing || running
-
-	resolved = w.active && !active
-	w.active = active
-	return resolved, err
+	for _, r := range runs[w.runs:] {
+		w.runs++
+		w.print("remediator", fmt.Sprintf("%s %s: %s", r.Action, strings.ReplaceAll(r.Outcome, "_", " "), r.Reason))
+		w.remediated = w.remediated || r.Outcome == "succeeded"
+	}
 }

@@ -21,7 +21,7 @@ func TestDemo(t *testing.T) {
 	need.Tool(t, err)
 
 	var out bytes.Buffer
-	f := &flags{root: root, after: time.Hour, events: 6000, once: true}
+	f := &flags{root: root, after: time.Hour, events: 21_000, once: true}
 	if err := run(t.Context(), f, strings.NewReader("\n"), &out); err != nil {
 		t.Fatalf("%v\n%s", err, &out)
 	}
