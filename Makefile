@@ -195,7 +195,7 @@ soak: etcd-binaries $(TEST_TOOLS) ## Test that no alert fires for a healthy clus
 	$(GO) test $(SLOW) -count=1 -timeout=45m -v -run TestSoak ./test/alerts
 
 .PHONY: prevention
-prevention: etcd-binaries $(TEST_TOOLS) ## Test in real time that the shipped rules and policies prevent NOSPACE (one hour).
+prevention: etcd-binaries $(TEST_TOOLS) ## Test in real time that the shipped rules and actions prevent NOSPACE (one hour).
 	$(GO) test $(SLOW) -count=1 -timeout=75m -v -run TestPrevention ./test/alerts
 
 .PHONY: campaign
