@@ -36,6 +36,8 @@ const (
 	electionPatience = 10 * time.Second
 	// catchUpPatience is enough for a member to apply the writes that it missed during its defragmentation.
 	catchUpPatience = 30 * time.Second
+	// defragPatience is enough for another actor to defragment a large database.
+	defragPatience = 3 * time.Minute
 )
 
 // maintenanceChecks returns the checks for prune_events, compact, and defrag. The first refusal names the cause.
@@ -70,7 +72,7 @@ func noSpaceChecks() []check {
 	all := slices.Concat(defrag, revisions, []string{StepDisarm})
 
 	return []check{
-		{name: "defragmenting", test: checkNotDefragmenting, patience: maxRunTime},
+		{name: "defragmenting", test: checkNotDefragmenting, patience: defragPatience},
 		{name: "corrupt", test: checkCorruption},
 		{name: "agreement", test: checkAgreement},
 		{name: "quorum", test: checkQuorum, patience: electionPatience},
@@ -101,9 +103,9 @@ func warnOnly(test func(context.Context, *run, *Step) error) func(context.Contex
 	}
 }
 
-// await returns nil once the checks allow the steps. It returns a *Refusal if one outlasts its check's patience,
+// passChecks returns nil once the checks allow the steps. It returns a *Refusal if one outlasts its check's patience,
 // and errNoAlarm if the run is about an alarm that is not active.
-func (r *run) await(ctx context.Context, steps ...*Step) error {
+func (r *run) passChecks(ctx context.Context, steps ...*Step) error {
 	var refusals []*Refusal
 
 	err := r.retry(ctx, func() (patience time.Duration, _ error) {
@@ -130,13 +132,8 @@ func (r *run) await(ctx context.Context, steps ...*Step) error {
 // runChecks tests the newest observation and records the warnings. It returns at most one refusal per check, and the
 // patience of the first.
 func (r *run) runChecks(ctx context.Context, steps []*Step) (refusals []*Refusal, patience time.Duration) {
-	refuse := func(check string, err error) {
-		refusals = append(refusals, &Refusal{Check: check, Reason: display.Printable(err.Error())})
-	}
-
-	if err := CheckReachable(r.observation); err != nil && len(r.checks) > 0 {
-		refuse("unreachable", err)
-		return refusals, 0
+	if unreachable, ok := errors.AsType[*Refusal](CheckReachable(r.observation)); ok && len(r.checks) > 0 {
+		return []*Refusal{unreachable}, 0
 	}
 
 	for _, c := range r.checks {
@@ -153,7 +150,7 @@ func (r *run) runChecks(ctx context.Context, steps []*Step) (refusals []*Refusal
 				if len(refusals) == 0 {
 					patience = c.patience
 				}
-				refuse(c.name, err)
+				refusals = append(refusals, &Refusal{Check: c.name, Reason: display.Printable(err.Error())})
 				break
 			}
 		}
@@ -166,9 +163,6 @@ func (r *run) runChecks(ctx context.Context, steps []*Step) (refusals []*Refusal
 func (c *Cluster) Preflight(ctx context.Context, o *etcd.Observation, request Request) []*Refusal {
 	r := c.newRun(request)
 	r.observation = o
-	if err := CheckReachable(r.observation); err != nil {
-		return []*Refusal{{Check: "unreachable", Reason: display.Printable(err.Error())}}
-	}
 
 	// The name of a maintenance action is also the kind of its steps.
 	kinds := []string{r.Action}
@@ -197,16 +191,16 @@ func (c *Cluster) Preflight(ctx context.Context, o *etcd.Observation, request Re
 	return refusals
 }
 
-// CheckReachable returns an error unless the observation has a member list, and a member has responded or is known
+// CheckReachable returns a *Refusal unless the observation has a member list, and a member has responded or is known
 // to be busy with a defragmentation.
 func CheckReachable(o *etcd.Observation) error {
 	switch {
 	case slices.ContainsFunc(o.Members, isKnownToDefragment):
 		return nil
 	case len(o.Endpoints) > 0 && !o.AnyUp():
-		return unreachableError(o.Endpoints[0])
+		return Refuse("unreachable", "%v", unreachableError(o.Endpoints[0]))
 	case o.MemberListErr != nil:
-		return fmt.Errorf("the member list is unknown: %w", o.MemberListErr)
+		return Refuse("unreachable", "the member list is unknown: %v", o.MemberListErr)
 	}
 	return nil
 }

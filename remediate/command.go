@@ -11,14 +11,15 @@ import (
 // Command describes how to start etcd_remediator for a cluster, so that a suggested command works when it is
 // pasted. Each flag is one word, such as --cluster=prod.
 type Command struct {
-	Program      []string // such as sudo and ./etcd_remediator
+	Sudo         []string // the word sudo, if the operator used it
+	Program      string   // such as ./etcd_remediator
 	ClusterFlags []string // select the cluster
 	ActionFlags  []string // apply only to the run's own action
 }
 
 // Format returns the command with the given arguments and the cluster's flags, in backquotes.
 func (c Command) Format(args ...string) string {
-	return formatCommand(slices.Concat(c.Program, args, c.ClusterFlags)...)
+	return formatCommand(slices.Concat(c.Sudo, []string{c.Program}, args, c.ClusterFlags)...)
 }
 
 // suggest returns the command that runs an action on this run's cluster. It keeps the operator's other flags if
@@ -44,7 +45,7 @@ func (r *run) suggestEtcdctl(url string, args ...string) string {
 	tls := r.cluster.Config.TLS
 	auth := r.cluster.Config.Auth
 
-	words := slices.Concat([]string{"etcdctl"}, args, []string{"--endpoints=" + url})
+	words := slices.Concat(r.Command.Sudo, []string{"etcdctl"}, args, []string{"--endpoints=" + url})
 	for _, flag := range []string{"--cacert=" + tls.CAFile, "--cert=" + tls.CertFile, "--key=" + tls.KeyFile, "--user=" + auth.Username} {
 		if !strings.HasSuffix(flag, "=") {
 			words = append(words, flag)

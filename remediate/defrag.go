@@ -98,7 +98,7 @@ func (r *run) defrag(ctx context.Context) error {
 		if err != nil || !ok {
 			return err
 		}
-		if done[m.ID], err = r.defragment(ctx, m, isNeeded); err != nil {
+		if done[m.ID], err = r.defragMember(ctx, m, isNeeded); err != nil {
 			return err
 		}
 
@@ -116,7 +116,7 @@ func (r *run) nextMember(
 	ctx context.Context, isNeeded func(etcd.MemberState) bool,
 ) (m etcd.MemberState, ok bool, err error) {
 	r.observe(ctx)
-	if err := r.await(ctx); err != nil {
+	if err := r.passChecks(ctx); err != nil {
 		return m, false, err
 	}
 
@@ -137,9 +137,9 @@ func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 	return slices.Concat(members[:i], members[i+1:], members[i:i+1])
 }
 
-// defragment defragments one member, after transferring its leadership if it is the leader. done is false if the
+// defragMember defragments one member, after transferring its leadership if it is the leader. done is false if the
 // cluster has changed since the member was chosen, in which case the caller has to choose again.
-func (r *run) defragment(
+func (r *run) defragMember(
 	ctx context.Context, m etcd.MemberState, isNeeded func(etcd.MemberState) bool,
 ) (done bool, err error) {
 	// Transfer the leadership even under NOSPACE, because a leader that is being defragmented stops renewing leases
@@ -147,10 +147,13 @@ func (r *run) defragment(
 	mayLead := len(r.observation.Voters()) == 1
 	if isLeader(m) && !mayLead {
 		err := r.moveLeader(ctx, m, isNeeded)
-		if _, isRefusal := errors.AsType[*Refusal](err); isRefusal || (err != nil && !r.endsAlarm()) {
+		_, isRefusal := errors.AsType[*Refusal](err)
+		if isRefusal || errors.Is(err, errNoAlarm) || (err != nil && !r.endsAlarm()) {
 			return false, err
 		}
-		mayLead = err != nil
+		if mayLead = err != nil; mayLead {
+			r.warn("leader", fmt.Sprintf("%s is defragmented while it may be the leader: %v", m.DisplayName(), err))
+		}
 	}
 
 	s := memberStep(StepDefrag, m, fmt.Sprintf("defragment %s (%s)", m.DisplayName(), describeReclaimable(m)))
@@ -220,6 +223,13 @@ func (r *run) applyDefrag(ctx context.Context, s *Step) error {
 			before.URL, s.Member)
 	}
 
+	if err == nil || requestCtx.Err() != nil { // after a timeout, the pause is at least this long
+		r.longestPause = max(r.longestPause, took)
+		r.cluster.state.Update(r.cluster.Config.Name, func(state *State) {
+			state.LastDefrag = Measurement{At: time.Now(), Bytes: before.Status.DBInUse, Took: took}
+		})
+	}
+
 	// Another client may have queued a second defragmentation of this member, so allow as much time again as ours
 	// took, plus a margin.
 	var after etcd.MemberState
@@ -228,7 +238,11 @@ func (r *run) applyDefrag(ctx context.Context, s *Step) error {
 		return isHealthy(after) || after.FailureReason == etcd.ReasonRefused || err != nil
 	})
 
-	switch isDown := !after.Up() && !after.Defragmenting(); {
+	// If no member responds, the fault may be on this side.
+	canTell := !after.StateUnknown() && (r.observation.AnyUp() || after.FailureReason == etcd.ReasonRefused)
+	isDown := canTell && !after.Up() && !after.Defragmenting()
+
+	switch {
 	case isDown || hasRestarted(before, after):
 		r.cluster.state.Update(r.cluster.Config.Name, func(state *State) { state.Deaths++ })
 		return fmt.Errorf("%s %w; check its log, its liveness probe, and its memory limit", s.Member, ErrMemberDied)
@@ -244,11 +258,9 @@ func (r *run) applyDefrag(ctx context.Context, s *Step) error {
 	}
 
 	s.AfterBytes = after.Status.DBSize
-	r.longestPause = max(r.longestPause, took)
-	r.cluster.state.Update(r.cluster.Config.Name, func(state *State) {
-		state.LastDefrag = Measurement{At: time.Now(), Bytes: before.Status.DBInUse, Took: took}
-		state.Deaths = 0
-	})
+	if r.cluster.state.Get(r.cluster.Config.Name).Deaths > 0 {
+		r.cluster.state.Update(r.cluster.Config.Name, func(state *State) { state.Deaths = 0 })
+	}
 
 	// A small gain alone is not a failure, because new writes may have used the free pages.
 	barelyShrank := s.BeforeBytes-s.AfterBytes < before.ReclaimableBytes()/10

@@ -222,15 +222,15 @@ func (r *run) planLastResort(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	count, err := countKeys(ctx, client, r.prefix, 0) // etcd rejects writes anyway, so a large request delays none
-	if errors.Is(err, etcd.ErrPermissionDenied) || (err == nil && count == 0) {
+
+	r.report.MaxEvents = int64(r.Settings.Actions.RecoverSpace.MaxKeys)
+	if count, err := countKeys(ctx, client, r.prefix, 0); err == nil { // one large request delays no writer now
+		r.report.MaxEvents = min(r.report.MaxEvents, count)
+	}
+	if r.report.MaxEvents == 0 {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
 
-	r.report.MaxEvents = min(count, int64(r.Settings.Actions.RecoverSpace.MaxKeys))
 	r.allow(fmt.Sprintf("if that is not enough and deleting events can end the alarm, delete at most %d events of any age under %s, "+
 		"oldest first, down to %.0f%% of the quota, then compact and defragment again",
 		r.report.MaxEvents, r.prefix, 100*pruneTargetRatio), &Step{Kind: StepPrune, tentative: true})
@@ -269,7 +269,7 @@ func (r *run) pruneOldestEvents(ctx context.Context, full *fullDatabase) error {
 
 	allowed := max(int64(r.Settings.Actions.RecoverSpace.MaxKeys)-r.cluster.prunedInAlarm.Load(), 0)
 	keysLeft := min(allowed, r.report.MaxEvents)
-	target := int64(pruneTargetRatio * float64(r.observation.LowestQuota()))
+	target := int64(pruneTargetRatio * float64(full.quota))
 	selection, sizeAfter := survey.Oldest(target, keysLeft)
 
 	// The sizes are estimates, so allow for an error of 5% of the freed space.
@@ -487,7 +487,7 @@ func (r *run) deleteBatch(ctx context.Context, p *pruning, s *Step, keys []etcd.
 		// A batch takes several seconds, which is too long to miss an alarm.
 		if time.Since(checkedAt) > time.Second {
 			r.observe(ctx)
-			if err := r.await(ctx, s); err != nil {
+			if err := r.passChecks(ctx, s); err != nil {
 				return err
 			}
 			checkedAt = time.Now()

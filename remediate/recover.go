@@ -58,6 +58,7 @@ func (r *run) recoverSpace(ctx context.Context) error {
 // pages that are almost empty.
 type fullDatabase struct {
 	member   etcd.MemberState
+	quota    int64 // the lowest one, in bytes
 	revision int64 // of the compaction
 	epoch    int   // after the defragmentation, which may itself have been a gap in the observations
 
@@ -120,22 +121,22 @@ func (r *run) reclaim(ctx context.Context) (*fullDatabase, error) {
 		if !r.compactedOn[m.ID] { // the member was unresponsive during the compaction
 			err = r.compact(ctx, revision, epoch)
 		} else {
-			done[m.ID], err = r.defragment(ctx, m, isNeeded)
+			done[m.ID], err = r.defragMember(ctx, m, isNeeded)
 		}
 		if err != nil {
 			return nil, err
 		}
 
-		if m = r.member(m.ID); done[m.ID] && r.isMemberFull(m) && r.observation.LowestQuota() > 0 {
-			return &fullDatabase{member: m, revision: revision, epoch: r.cluster.history.Epoch()}, nil
+		quota := r.observation.LowestQuota()
+		if m = r.member(m.ID); done[m.ID] && r.isMemberFull(m) && quota > 0 {
+			return &fullDatabase{member: m, quota: quota, revision: revision, epoch: r.cluster.history.Epoch()}, nil
 		}
 	}
 }
 
 // giveUp returns an error that says what fills the database and what to do next.
 func (r *run) giveUp(ctx context.Context, full *fullDatabase) error {
-	quota := r.observation.LowestQuota()
-	size := full.member.Status.DBSize
+	size, quota := full.member.Status.DBSize, full.quota
 
 	// If the data fits into the quota at all, shrink the other members too, so that a person can disarm the alarm.
 	done := map[uint64]bool{}
@@ -145,7 +146,7 @@ func (r *run) giveUp(ctx context.Context, full *fullDatabase) error {
 	for {
 		m, ok, err := r.nextMember(ctx, isAboveQuota)
 		if ok {
-			done[m.ID], err = r.defragment(ctx, m, isAboveQuota)
+			done[m.ID], err = r.defragMember(ctx, m, isAboveQuota)
 		}
 		if err != nil {
 			return err
@@ -163,8 +164,7 @@ func (r *run) giveUp(ctx context.Context, full *fullDatabase) error {
 }
 
 func (r *run) explainFull(ctx context.Context, full *fullDatabase) error {
-	quota := r.observation.LowestQuota()
-	size := full.member.Status.DBSize
+	size, quota := full.member.Status.DBSize, full.quota
 
 	client, err := r.client(full.member)
 	if err != nil {

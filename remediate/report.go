@@ -162,8 +162,11 @@ func (r *Report) finish(err error) {
 	r.Err = err
 
 	switch {
-	case errors.Is(err, errNoAlarm): // if the run has taken steps, another actor has ended the outage
+	case errors.Is(err, errNoAlarm): // only the run that disarms the alarm counts as a recovery
 		r.Outcome, r.Reason, r.Err = NothingToDo, err.Error(), nil
+		if len(r.Steps) > 0 {
+			r.Reason = "another actor disarmed the NOSPACE alarm after " + english.Plural(len(r.Steps), "step", "")
+		}
 	case isRefusal:
 		r.Outcome, r.RefusedBy, r.Reason = Refused, refusal.Check, refusal.Reason
 		r.addRefusal(refusal)

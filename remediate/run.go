@@ -161,7 +161,7 @@ func (r *run) planAndExecute(ctx context.Context) error {
 	plan, execute := r.functions()
 
 	r.observe(ctx)
-	if err := r.await(ctx); err != nil {
+	if err := r.passChecks(ctx); err != nil {
 		return err
 	}
 	r.clusterID = r.observation.ClusterID
@@ -170,7 +170,7 @@ func (r *run) planAndExecute(ctx context.Context) error {
 	if err := plan(ctx); err != nil || len(r.report.Plan) == 0 {
 		return cmp.Or(context.Cause(ctx), err)
 	}
-	if err := r.await(ctx, r.planned...); err != nil { // so that a run does not start only to be refused later
+	if err := r.passChecks(ctx, r.planned...); err != nil { // so that a run does not start only to be refused later
 		return err
 	}
 
@@ -239,7 +239,7 @@ func (r *run) beginMaintenance(ctx context.Context) error {
 		case errors.Is(err, etcd.ErrPermissionDenied):
 			return 0, Refuse("lock", "cannot take the lock: grant the etcd user read and write access to the prefix %s", KeyPrefix)
 		default:
-			return 0, cmp.Or(r.await(ctx), Refuse("lock", "cannot take the lock: %v", err))
+			return 0, cmp.Or(r.passChecks(ctx), Refuse("lock", "cannot take the lock: %v", err))
 		}
 	})
 }
@@ -248,7 +248,7 @@ func (r *run) beginMaintenance(ctx context.Context) error {
 // the run's limits, passes the checks, and is still needed.
 func (r *run) do(ctx context.Context, s *Step, apply func() error) error {
 	r.observe(ctx)
-	if err := r.await(ctx, s); err != nil {
+	if err := r.passChecks(ctx, s); err != nil {
 		return err
 	}
 	if s.isNeeded != nil && !s.isNeeded() {

@@ -172,9 +172,9 @@ func (f *flags) parse(args []string) error {
 		f.backupPath, _ = os.Getwd() // without it, the action asks for --backup.path
 	}
 
-	f.commandLine.Program = os.Args[:1]
+	f.commandLine.Program = os.Args[0]
 	if os.Getenv("SUDO_USER") != "" {
-		f.commandLine.Program = []string{"sudo", os.Args[0]}
+		f.commandLine.Sudo = []string{"sudo"}
 	}
 	for _, element := range given {
 		if flag, ok := element.Clause.(*kingpin.FlagClause); ok {

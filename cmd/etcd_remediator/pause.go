@@ -29,9 +29,9 @@ func (f *flags) runPause() int {
 		}
 	}
 
-	change, result := server.Resume, "resumed %s on %s\n"
+	change, result := server.Resume, "resumed %s on %s (state directory %s)\n"
 	if f.command == pauseCommand {
-		change, result = server.Pause, "paused %s on %s. This affects only this replica, which keeps its leadership "+
+		change, result = server.Pause, "paused %s on %s (state directory %s). This affects only this replica, which keeps its leadership "+
 			"and still takes rescue snapshots. Other replicas can still act, so pause each of them.\n"
 	}
 	if err := change(stateDir, f.cluster); err != nil {
@@ -39,6 +39,6 @@ func (f *flags) runPause() int {
 	}
 
 	host, _ := os.Hostname()
-	fmt.Fprintf(f.stdout, result, subject, cmp.Or(host, "this host"))
+	fmt.Fprintf(f.stdout, result, subject, cmp.Or(host, "this host"), stateDir)
 	return exitDone
 }

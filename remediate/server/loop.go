@@ -129,7 +129,7 @@ func (l *loop) tick(ctx context.Context) {
 		trigger := l.whyDue(a, o, isStandby)
 		if trigger == "" {
 			a.last, a.backoff, a.retryAt = nil, 0, time.Time{}
-			l.setWaiting(a, checkObservable(o))
+			l.setWaiting(a, remediate.CheckReachable(o))
 			continue
 		}
 
@@ -182,6 +182,9 @@ func (l *loop) whyWait(a *action, o *etcd.Observation, trigger, elected string, 
 	if err := l.checkPaused(); err != nil || a.Action == config.ActionRecoverSpace {
 		return err
 	}
+	if err := remediate.CheckReachable(o); err != nil {
+		return err
+	}
 
 	// As in Alertmanager, a window without a location is in UTC.
 	inWindow := len(l.settings.Windows) == 0 || slices.ContainsFunc(l.settings.Windows, func(w timeinterval.TimeInterval) bool {
@@ -190,10 +193,9 @@ func (l *loop) whyWait(a *action, o *etcd.Observation, trigger, elected string, 
 	cooldownEnd := l.runTimes(a).Changed.Add(a.Cooldown)
 
 	switch {
-	case remediate.CheckReachable(o) != nil:
-		return checkObservable(o)
 	case o.NoSpace():
-		return remediate.Refuse("nospace", "etcd has raised the NOSPACE alarm, which only recover_space ends")
+		return remediate.Refuse("nospace", "etcd has raised the NOSPACE alarm; unless a recovery is under way, run %s",
+			l.command.Format("run", config.ActionRecoverSpace))
 	case !inWindow:
 		return remediate.Refuse("window", "outside the maintenance windows")
 	case time.Now().Before(cooldownEnd):
@@ -203,14 +205,6 @@ func (l *loop) whyWait(a *action, o *etcd.Observation, trigger, elected string, 
 			cmp.Or(electionErr, fmt.Errorf("if this lasts, check that the etcd user can write under %s", remediate.KeyPrefix)))
 	}
 	return l.cluster.CheckStable(l.settings.StableFor)
-}
-
-// checkObservable returns a *remediate.Refusal if the loop cannot see whether an action is due.
-func checkObservable(o *etcd.Observation) error {
-	if err := remediate.CheckReachable(o); err != nil {
-		return remediate.Refuse("unreachable", "%v", err)
-	}
-	return nil
 }
 
 // setWaiting records why an action has to wait, and logs it if the cause is new.
@@ -311,9 +305,7 @@ func (l *loop) finish(report *remediate.Report) {
 		for _, other := range l.actions {
 			other.backoff, other.retryAt = 0, time.Time{}
 		}
-		if a.Action != config.ActionRecoverSpace { // do not spin if there is no cooldown
-			a.retryAt = time.Now().Add(outageBackoff)
-		}
+		a.retryAt = time.Now().Add(remediate.ObserveInterval) // do not spin if the action stays due
 	case remediate.IsMaintenance(a.Action), errors.Is(report.Err, remediate.ErrDefragRejected):
 		a.backoff = min(max(2*a.backoff, minBackoff), maxBackoff)
 		a.retryAt = time.Now().Add(a.backoff)

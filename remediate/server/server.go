@@ -264,7 +264,7 @@ func newCommand(configFile, cluster string) remediate.Command {
 	if absolute, err := filepath.Abs(configFile); err == nil {
 		configFile = absolute
 	}
-	return remediate.Command{Program: os.Args[:1], ClusterFlags: []string{"--config.file=" + configFile, "--cluster=" + cluster}}
+	return remediate.Command{Program: os.Args[0], ClusterFlags: []string{"--config.file=" + configFile, "--cluster=" + cluster}}
 }
 
 // logNewProblems logs the warnings and errors in cfg that the current configuration does not have.
