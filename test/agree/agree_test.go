@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package agree checks that the metrics, the alerts, the status page, and the remediator's guards
+// Package agree checks that the metrics, the alerts, the status page, and the remediator's checks
 // reach the same conclusions from the same observation of a cluster.
 package agree
 
@@ -24,10 +24,10 @@ import (
 
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/collector"
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/remediate/guard"
 	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
@@ -94,7 +94,7 @@ type scenario struct {
 	tolerance string   // empty if unknown
 	alerts    string   // names of the firing alerts, sorted and separated by spaces
 	quietPage bool     // the status page may show no problem because it knows less than the alerts do
-	safe      bool     // the remediator may act on the cluster
+	safe      bool     // the remediator may maintain the cluster
 }
 
 func TestAgree(t *testing.T) {
@@ -237,11 +237,13 @@ func TestAgree(t *testing.T) {
 			name: "the database is full",
 			exporters: []change{func(o *etcd.Observation) {
 				o.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}}
+				for i := range o.Endpoints {
+					o.Endpoints[i].Status.Errors = []string{"memberID:1 alarm:NOSPACE "}
+				}
 			}},
 			quorum:    "yes",
 			tolerance: "1",
 			alerts:    "EtcdAlarmNoSpace",
-			safe:      true,
 		},
 		{
 			name: "different data",
@@ -270,7 +272,7 @@ func TestAgree(t *testing.T) {
 				if len(test.exporters) == 1 {
 					checkQuorum(t, test, o, families)
 					checkStatusPage(t, test, scraper)
-					checkGuards(t, test, o)
+					checkRemediator(t, test, o)
 				}
 			}
 
@@ -338,28 +340,15 @@ func checkStatusPage(t *testing.T, want scenario, scraper *collector.Scraper) {
 	}
 }
 
-func checkGuards(t *testing.T, want scenario, o *etcd.Observation) {
+func checkRemediator(t *testing.T, want scenario, o *etcd.Observation) {
 	t.Helper()
-	reason := firstRefusal(t, o)
-	if safe := reason == ""; safe != want.safe {
-		t.Errorf("the guards allow a run: %t (%s), want %t", safe, reason, want.safe)
-	}
-}
+	cluster := remediate.NewCluster(config.Cluster{Name: "prod"}, &remediate.StateFile{}, slog.New(slog.DiscardHandler))
+	defer cluster.Close()
 
-// firstRefusal runs the guards that check the cluster's state and returns the first refusal, if any.
-func firstRefusal(t *testing.T, o *etcd.Observation) string {
-	t.Helper()
-	for _, g := range guard.All(guard.Options{}) {
-		if !slices.Contains([]string{"members", "agreement", "health", "lag", "corrupt"}, g.Name) {
-			continue
-		}
-
-		run := &remediate.RunContext{ClusterName: "prod", Observation: o, Now: time.Now}
-		if err := g.Check(t.Context(), run, &remediate.Step{}); err != nil {
-			return g.Name + ": " + err.Error()
-		}
+	refusals := cluster.Preflight(t.Context(), o, remediate.Request{Action: config.ActionCompact})
+	if safe := len(refusals) == 0; safe != want.safe {
+		t.Errorf("the checks allow maintenance: %t (%v), want %t", safe, refusals, want.safe)
 	}
-	return ""
 }
 
 func gaugeValue(families []*dto.MetricFamily, name string) string {

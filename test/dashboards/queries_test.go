@@ -324,7 +324,7 @@ func TestPanels(t *testing.T) {
 			panel:     "Runs by outcome",
 			at:        "5m",
 			input: input{
-				`etcdops_remediation_runs_total{action="defrag"}`:     "0x4 1",
+				`etcdops_remediation_runs_total{action="defrag"}`:  "0x4 1",
 				`etcdops_remediation_runs_total{action="compact"}`: "0x3 1 1",
 			},
 			want: result{`{action="defrag"}`: 1},
