@@ -98,7 +98,10 @@ func scrape(b *testing.B, client *http.Client, url string) map[string]float64 {
 	return sums
 }
 
-func valueOf(m *dto.Metric) float64 { return m.GetGauge().GetValue() + m.GetCounter().GetValue() }
+// valueOf returns the value of a gauge or a counter, or a histogram's number of observations.
+func valueOf(m *dto.Metric) float64 {
+	return m.GetGauge().GetValue() + m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
+}
 
 // BenchmarkScrape measures scrapes of three members over mutual TLS, and their cost according to
 // etcd's own counters.

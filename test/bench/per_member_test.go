@@ -92,10 +92,10 @@ func BenchmarkPerMember(b *testing.B) {
 	}
 }
 
-// writeNodeConfig writes the configuration for a member's host, using the chart's policies.
+// writeNodeConfig writes the configuration for a member's host, using the chart's actions.
 func writeNodeConfig(b *testing.B, l *lab.Lab, m *lab.Member, perMember bool) (file string) {
 	text, err := yaml.Marshal(map[string]any{
-		"remediation": map[string]any{"state_dir": "state", "policies": shippedPolicies(b)},
+		"remediation": map[string]any{"state_dir": "state", "actions": shippedActions(b)},
 	})
 	must(b, err)
 

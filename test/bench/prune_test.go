@@ -7,9 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -43,19 +41,6 @@ func measurePrune(b *testing.B, events, pruned int) {
 
 	file, err := l.WriteConfig(nil)
 	must(b, err)
-	text, err := os.ReadFile(file)
-	must(b, err)
-	file = filepath.Join(b.TempDir(), "etcdops.yml")
-	must(b, os.WriteFile(file, fmt.Appendf(text, `remediation:
-  state_dir: state
-  policies:
-    - name: flood
-      action: prune_events
-      clusters: [lab]
-      stable_for: 1s
-      require_snapshot: "off"
-      prune_events: {prefix: /registry/events/, max_keys: %d}
-`, pruned), 0o600))
 
 	p99 := func(do func()) float64 {
 		ctx, stop := context.WithCancel(b.Context())
@@ -82,9 +67,9 @@ func measurePrune(b *testing.B, events, pruned int) {
 		}
 	}()
 
-	var run remediate.Run
+	var run remediate.Report
 	command := exec.CommandContext(b.Context(), remediator,
-		"run", "prune_events", "--yes", "--output=json", "--config.file="+file)
+		"run", "prune_events", "--yes", "--output=json", "--config.file="+file, "--stable-for=1s", fmt.Sprint("--max-keys=", pruned))
 	busy := p99(func() {
 		output, err := command.Output()
 		must(b, err, json.Unmarshal(output, &run))
@@ -94,11 +79,11 @@ func measurePrune(b *testing.B, events, pruned int) {
 	case err := <-watched:
 		must(b, err)
 	case <-time.After(time.Minute):
-		b.Fatalf("the watch received %d of %d deletes", deleted, run.Pruned())
+		b.Fatalf("the watch received %d of %d deletes", deleted, run.PrunedKeys())
 	}
 
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(float64(run.Pruned())/run.FinishedAt.Sub(run.StartedAt).Seconds(), "keys/s")
+	b.ReportMetric(float64(run.PrunedKeys())/run.FinishedAt.Sub(run.StartedAt).Seconds(), "keys/s")
 	b.ReportMetric(idle, "write-p99-ms-idle")
 	b.ReportMetric(busy, "write-p99-ms")
 	b.ReportMetric(float64(command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1e3, "MB")

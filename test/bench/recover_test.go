@@ -21,13 +21,15 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdops/etcdops/test/child"
 	"github.com/etcdops/etcdops/test/etcdbin"
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const smallQuota = 64 << 20
+const (
+	smallQuota = 64 << 20
+	replicas   = 3
+)
 
 var fsync = flag.Bool("fsync", true, "let the members sync to disk during recoveries")
 
@@ -36,30 +38,32 @@ type scenario struct {
 	name    string
 	members int // defaults to three
 	quota   int64
-	fill    func(*outage) error     // writes until etcd rejects a write
-	fault   func(*lab.Member) error // applied to a follower after the alarm is raised
-	prune   bool                    // recovery requires deleting events
-	refill  bool                    // measure the second of two outages
+	fill    func(*outage) error              // writes until etcd rejects a write
+	fault   func(*outage, *lab.Member) error // applied to a follower as soon as a write is rejected
+	relay   bool                             // the fault needs lab.Options.Relay, which rules out TLS
+	prune   bool                             // recovery requires deleting events
+	refill  bool                             // measure the second of two outages
 }
 
-// BenchmarkRecover measures the time from an alert or a command to the first accepted write. Each
+// BenchmarkRecover measures the time from the first rejected write to the first accepted one. Each
 // measurement has its own cluster, so run it with -benchtime=1x.
 func BenchmarkRecover(b *testing.B) {
 	for _, s := range []scenario{
 		{name: "history", quota: smallQuota, fill: (*outage).writeHistory},
 		{name: "fragmentation", quota: smallQuota, fill: (*outage).fragment},
 		{name: "single-member", members: 1, quota: smallQuota, fill: (*outage).writeHistory},
-		{name: "member-killed", quota: smallQuota, fill: (*outage).writeHistory, fault: (*lab.Member).Kill},
-		{name: "member-hangs", quota: smallQuota, fill: (*outage).writeHistory, fault: (*lab.Member).Pause},
+		{name: "member-killed", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).kill},
+		{name: "member-hangs", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).freeze},
+		{name: "member-cut-off", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).cutOff, relay: true},
 		{name: "refill", quota: smallQuota, fill: (*outage).writeHistory, refill: true},
 		{name: "events", quota: smallQuota, fill: (*outage).writeEvents, prune: true},
 		{name: "history-2GiB", quota: 2 << 30, fill: (*outage).writeHistory},
 		{name: "events-1GiB", quota: 1 << 30, fill: (*outage).writeEvents, prune: true},
 	} {
-		b.Run(s.name+"/alert", func(b *testing.B) { startOutage(b, s).recoverByAlert() })
+		b.Run(s.name+"/serve", func(b *testing.B) { newOutage(b, s).recoverByServe() })
+		b.Run(s.name+"/etcdctl", func(b *testing.B) { newOutage(b, s).recoverByEtcdctl() })
 		if !s.refill {
-			b.Run(s.name+"/command", func(b *testing.B) { startOutage(b, s).recoverByCommand() })
-			b.Run(s.name+"/etcdctl", func(b *testing.B) { startOutage(b, s).recoverByEtcdctl() })
+			b.Run(s.name+"/command", func(b *testing.B) { newOutage(b, s).recoverByCommand() })
 		}
 	}
 }
@@ -69,14 +73,13 @@ func BenchmarkCannotHelp(b *testing.B) {
 	const diagnosis = "reports.example.com, mostly in namespace ci"
 	s := scenario{quota: smallQuota, fill: (*outage).writeReports}
 
-	b.Run("alert", func(b *testing.B) {
-		o := startOutage(b, s)
-		server := o.serve()
+	b.Run("serve", func(b *testing.B) {
+		o := newOutage(b, s)
+		servers := o.serve()
 
-		begun := time.Now()
-		o.notify(server, "EtcdAlarmNoSpace")
+		begun := o.begin()
 		must(b, stack.Await(b.Context(), 2*time.Minute, "the diagnosis is logged", func() error {
-			if !strings.Contains(server.Log(), diagnosis) {
+			if !slices.ContainsFunc(servers, func(p *stack.Program) bool { return strings.Contains(p.Log(), diagnosis) }) {
 				return errors.New("not in the log")
 			}
 			return nil
@@ -85,14 +88,14 @@ func BenchmarkCannotHelp(b *testing.B) {
 
 		_, err := o.client.Delete(b.Context(), "/registry/example.com/", clientv3.WithPrefix())
 		must(b, err)
-		b.ReportMetric(o.awaitWrite(time.Now(), server.Process), "s-after-delete")
+		b.ReportMetric(o.awaitWrite(time.Now()), "s-after-delete")
 	})
 
 	b.Run("command", func(b *testing.B) {
-		o := startOutage(b, s)
+		o := newOutage(b, s)
 
-		begun := time.Now()
-		command := o.command(remediator, "run", "recover_space", "--yes", "--accept-unknown-disk", "--prune-events")
+		begun := o.begin()
+		command := o.command(remediator, "run", "recover_space", "--yes", "--prune-events")
 		output, _ := command.CombinedOutput()
 		b.ReportMetric(time.Since(begun).Seconds(), "s")
 
@@ -107,11 +110,12 @@ func BenchmarkCannotHelp(b *testing.B) {
 func BenchmarkFirstDefrag(b *testing.B) {
 	const quota = 256 << 20
 	for name, args := range map[string][]string{
-		"command": {remediator, "run", "defrag", "--yes", "--accept-unknown-disk"},
+		"command": {remediator, "run", "defrag", "--yes"},
 		"etcdctl": {etcdctlPath(b), "defrag", "--cluster", "--command-timeout=10m"},
 	} {
 		b.Run(name, func(b *testing.B) {
-			o := startOutage(b, scenario{quota: quota, fill: (*outage).fragment})
+			o := newOutage(b, scenario{quota: quota, fill: (*outage).fragment})
+			o.begin()
 			must(b, o.lab.Disarm(b.Context()))
 
 			begun := time.Now()
@@ -131,7 +135,7 @@ func BenchmarkFirstDefrag(b *testing.B) {
 	}
 }
 
-// outage is a cluster with an active NOSPACE alarm.
+// outage is a cluster that is made to raise the NOSPACE alarm.
 type outage struct {
 	scenario
 	b         *testing.B
@@ -140,28 +144,56 @@ type outage struct {
 	client    *clientv3.Client
 }
 
-func startOutage(b *testing.B, s scenario) *outage {
-	l := startMembers(b, lab.Options{Version: version, Members: s.members, QuotaBytes: s.quota, Fsync: *fsync})
-	o := &outage{scenario: s, b: b, lab: l, endpoints: l.Endpoints(), client: connect(b, l, l.Endpoints()...)}
-	b.Cleanup(func() { reportLoad(b) })
-
-	o.fillUp()
-	must(b, l.WaitReady(b.Context()))
-
-	if s.fault != nil {
-		leader, err := l.Leader(b.Context())
-		follower := (leader + 1) % len(o.endpoints)
-		must(b, err, s.fault(l.Member(follower)))
-		o.endpoints = slices.Delete(o.endpoints, follower, follower+1)
-		o.client = connect(b, l, o.endpoints...)
+func newOutage(b *testing.B, s scenario) *outage {
+	options := lab.Options{Version: version, Members: s.members, QuotaBytes: s.quota, Fsync: *fsync, Relay: s.relay}
+	if s.relay {
+		options.TLS = lab.Plain
 	}
-	return o
+
+	l := startMembers(b, options)
+	b.Cleanup(func() { reportLoad(b) })
+	return &outage{scenario: s, b: b, lab: l, endpoints: l.Endpoints(), client: connect(b, l, l.Endpoints()...)}
 }
 
-func (o *outage) fillUp() {
+// begin fills the database and applies the fault. It returns the time of the first rejected write.
+func (o *outage) begin() time.Time {
 	if err := o.fill(o); !errors.Is(err, rpctypes.ErrNoSpace) {
 		o.b.Fatalf("fill the database: %v", err)
 	}
+	rejected := time.Now()
+	o.b.Logf("first rejected write at %s", rejected.UTC().Format(time.RFC3339Nano))
+
+	// etcd may reject a write before it has raised the alarm, and accept a smaller one meanwhile.
+	must(o.b, stack.Await(o.b.Context(), time.Minute, "the alarm is raised", func() error {
+		response, err := o.client.AlarmList(o.b.Context())
+		if err == nil && len(response.Alarms) == 0 {
+			return errors.New("no alarm")
+		}
+		return err
+	}))
+
+	if o.fault != nil {
+		leader, err := o.lab.Leader(o.b.Context())
+		follower := (leader + 1) % len(o.endpoints)
+		must(o.b, err, o.fault(o, o.lab.Member(follower)))
+		o.endpoints = slices.Delete(o.endpoints, follower, follower+1)
+		o.client = connect(o.b, o.lab, o.endpoints...)
+	}
+	return rejected
+}
+
+func (*outage) kill(m *lab.Member) error { return m.Kill() }
+
+func (*outage) freeze(m *lab.Member) error { return m.Pause() }
+
+// cutOff cuts the links to the other members in both directions. Clients still reach the member.
+func (o *outage) cutOff(m *lab.Member) error {
+	for _, other := range o.lab.Members() {
+		if other != m {
+			o.lab.Cut(m, other)
+		}
+	}
+	return nil
 }
 
 // writeHistory keeps rewriting a set of objects that takes up about a tenth of the quota.
@@ -200,24 +232,30 @@ func (o *outage) writeReports() error {
 }
 
 func (o *outage) revision() int64 {
-	must(o.b, o.lab.WaitReady(o.b.Context()))
-	response, err := o.client.Get(o.b.Context(), "health")
-	must(o.b, err)
-	return response.Header.Revision
+	var revision int64
+	must(o.b, stack.Await(o.b.Context(), 10*time.Minute, "a read succeeds", func() error {
+		response, err := o.client.Get(o.b.Context(), "health")
+		if err == nil {
+			revision = response.Header.Revision
+		}
+		return err
+	}))
+	return revision
 }
 
-func (o *outage) recoverByAlert() {
-	server := o.serve()
+func (o *outage) recoverByServe() {
+	servers := o.serve()
 
-	begun := time.Now()
-	o.notify(server, "EtcdAlarmNoSpace")
-	seconds := o.awaitWrite(begun, server.Process)
-
+	seconds := o.awaitWrite(o.begin())
 	if o.refill {
-		o.fillUp()
-		seconds = o.awaitWrite(time.Now(), server.Process)
+		seconds = o.awaitWrite(o.begin())
 	}
 	o.b.ReportMetric(seconds, "s")
+
+	for i, server := range servers {
+		o.b.ReportMetric(peakBytes(server.Process.Process.Pid)/1e6, fmt.Sprintf("MB-replica-%d", i))
+	}
+	o.reportDefrags()
 
 	if o.prune {
 		status, err := o.client.Status(o.b.Context(), o.endpoints[0])
@@ -228,28 +266,31 @@ func (o *outage) recoverByAlert() {
 	}
 }
 
+// reportDefrags reports how often each member was defragmented, according to its own metrics.
+func (o *outage) reportDefrags() {
+	tls, err := o.lab.TLSConfig()
+	must(o.b, err)
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: tls}}
+
+	for _, m := range o.lab.Members() {
+		if m.Serves() {
+			count := scrape(o.b, client, m.HTTPURL())["etcd_disk_backend_defrag_duration_seconds"]
+			o.b.ReportMetric(count, "defrags-"+m.Name())
+		}
+	}
+}
+
 func (o *outage) recoverByCommand() {
-	var output bytes.Buffer
-	command := o.command(remediator, "run", "recover_space", "--yes", "--accept-unknown-disk")
-	command.Stdout = &output
-	command.Stderr = &output
+	begun := o.begin()
+	command := o.command(remediator, "run", "recover_space", "--yes")
 	if o.prune {
 		command.Args = append(command.Args, "--prune-events")
 	}
 
-	begun := time.Now()
-	process, err := child.Start(command)
-	must(o.b, err)
-	defer func() {
-		must(o.b, process.Kill())
-		o.b.Log(&output)
-	}()
-	o.b.ReportMetric(o.awaitWrite(begun, process), "s")
-
-	<-process.Done()
-	if !process.ProcessState.Success() {
-		o.b.Error(process.ProcessState)
-	}
+	output, err := command.CombinedOutput()
+	o.b.Logf("%s", output)
+	must(o.b, err, putRequest(o.client)(o.b.Context()))
+	o.b.ReportMetric(time.Since(begun).Seconds(), "s")
 }
 
 // recoverByEtcdctl recovers manually, like an operator who knows the cause and which members are up.
@@ -261,26 +302,28 @@ func (o *outage) recoverByEtcdctl() {
 		o.b.Logf("%s", output)
 	}
 
-	begun := time.Now()
-	if o.prune {
-		etcdctl("del", "--prefix", "/registry/events/")
+	recoverOnce := func() float64 {
+		begun := o.begin()
+		if o.prune {
+			etcdctl("del", "--prefix", "/registry/events/")
+		}
+		etcdctl("compact", "--physical", fmt.Sprint(o.revision()))
+		etcdctl("defrag")
+		etcdctl("alarm", "disarm")
+		return o.awaitWrite(begun)
 	}
-	etcdctl("compact", "--physical", fmt.Sprint(o.revision()))
-	etcdctl("defrag")
-	etcdctl("alarm", "disarm")
 
-	must(o.b, putRequest(o.client)(o.b.Context()))
-	o.b.ReportMetric(time.Since(begun).Seconds(), "s")
+	seconds := recoverOnce()
+	if o.refill {
+		seconds = recoverOnce()
+	}
+	o.b.ReportMetric(seconds, "s")
 }
 
-// awaitWrite returns the seconds from begun until the first accepted write. It also reports the peak
-// memory of the process that performs the recovery.
-func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
-	timeout := 2*time.Minute + time.Duration(o.quota>>30)*10*time.Minute
+// awaitWrite returns the seconds from begun until the first accepted write.
+func (o *outage) awaitWrite(begun time.Time) float64 {
+	timeout := 2*time.Minute + time.Duration(o.quota>>30)*15*time.Minute
 	for {
-		ended := process.Ended()
-		reportPeakMemory(o.b, process.Process.Pid)
-
 		ctx, cancel := context.WithTimeout(o.b.Context(), 2*time.Second)
 		err := putRequest(o.client)(ctx)
 		cancel()
@@ -288,7 +331,7 @@ func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
 			return time.Since(begun).Seconds()
 		}
 
-		if ended || time.Since(begun) > timeout {
+		if time.Since(begun) > timeout {
 			o.b.Fatalf("writes are still failing after %s: %v", time.Since(begun), err)
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -298,40 +341,55 @@ func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
 // command returns a command that connects to the cluster through etcdctl's environment variables.
 func (o *outage) command(program string, args ...string) *exec.Cmd {
 	command := exec.CommandContext(o.b.Context(), program, args...)
-	command.Env = []string{
-		"ETCDCTL_ENDPOINTS=" + strings.Join(o.endpoints, ","),
-		"ETCDCTL_CACERT=" + o.lab.CAFile(),
-		"ETCDCTL_CERT=" + o.lab.ClientCert(),
-		"ETCDCTL_KEY=" + o.lab.ClientKey(),
+	command.Env = []string{"ETCDCTL_ENDPOINTS=" + strings.Join(o.endpoints, ",")}
+	if !o.relay {
+		command.Env = append(command.Env,
+			"ETCDCTL_CACERT="+o.lab.CAFile(), "ETCDCTL_CERT="+o.lab.ClientCert(), "ETCDCTL_KEY="+o.lab.ClientKey())
 	}
 	return command
 }
 
-// serve starts a remediator with the Helm chart's policies.
-func (o *outage) serve() *stack.Program {
-	tls := map[string]string{"ca_file": o.lab.CAFile(), "cert_file": o.lab.ClientCert(), "key_file": o.lab.ClientKey()}
-	config := map[string]any{
-		"clusters":    []any{map[string]any{"name": "prod", "endpoints": o.lab.Endpoints(), "discover": true, "tls": tls}},
-		"remediation": map[string]any{"state_dir": "state", "policies": shippedPolicies(o.b)},
+// serve starts three remediators with the Helm chart's actions and waits until they have joined the election.
+func (o *outage) serve() (servers []*stack.Program) {
+	for i := range replicas {
+		config := map[string]any{
+			"clusters":    []any{clusterConfig("prod", o.lab, o.lab.Endpoints())},
+			"remediation": map[string]any{"state_dir": fmt.Sprint("state-", i), "actions": shippedActions(o.b)},
+		}
+
+		file := filepath.Join(o.lab.Dir(), fmt.Sprintf("shipped-%d.yml", i))
+		text, err := yaml.Marshal(config)
+		must(o.b, err, os.WriteFile(file, text, 0o600))
+
+		server, err := stack.StartProgram(o.b.Context(), remediator, "serve", "--config.file="+file,
+			"--mode=enforce", "--web.listen-address=127.0.0.1:0")
+		must(o.b, err)
+		o.b.Cleanup(func() {
+			must(o.b, server.Kill())
+			o.b.Log(server.Log())
+		})
+		servers = append(servers, server)
 	}
 
-	file := filepath.Join(o.lab.Dir(), "shipped.yml")
-	text, err := yaml.Marshal(config)
-	must(o.b, err, os.WriteFile(file, text, 0o600))
-
-	server, err := stack.StartProgram(o.b.Context(), remediator, "serve", "--config.file="+file,
-		"--mode=enforce", "--web.listen-address=127.0.0.1:0", "--web.allow-unauthenticated")
-	must(o.b, err)
-	o.b.Cleanup(func() {
-		must(o.b, server.Kill())
-		o.b.Log(server.Log())
-	})
-	return server
+	o.awaitCandidates(replicas)
+	return servers
 }
 
-// notify sends the alert as Alertmanager does.
-func (o *outage) notify(server *stack.Program, alert string) {
-	postAlerts(o.b, server, firingAlert(alert, "prod"))
+// awaitCandidates waits until the given number of remediators have joined the election.
+func (o *outage) awaitCandidates(want int64) {
+	must(o.b, stack.Await(o.b.Context(), time.Minute, "the remediators join the election", func() error {
+		response, err := o.client.Get(o.b.Context(), "/etcdops/remediator/election/", clientv3.WithPrefix())
+		if err == nil && response.Count < want {
+			return fmt.Errorf("%d candidates", response.Count)
+		}
+		return err
+	}))
+}
+
+// clusterConfig returns the configuration of a cluster that uses l's certificates, if it has any.
+func clusterConfig(name string, l *lab.Lab, endpoints []string) map[string]any {
+	tls := map[string]string{"ca_file": l.CAFile(), "cert_file": l.ClientCert(), "key_file": l.ClientKey()}
+	return map[string]any{"name": name, "endpoints": endpoints, "discover": true, "tls": tls}
 }
 
 func postAlerts(b *testing.B, server *stack.Program, alerts ...string) {
@@ -353,13 +411,6 @@ func etcdctlPath(b *testing.B) string {
 	program, err := etcdbin.Path(b.Context(), version, etcdbin.Etcdctl)
 	must(b, err)
 	return program
-}
-
-// reportPeakMemory reports a process's peak resident set size, if the process is still running.
-func reportPeakMemory(b *testing.B, pid int) {
-	if peak := peakBytes(pid); peak > 0 {
-		b.ReportMetric(peak/1e6, "MB")
-	}
 }
 
 // peakBytes returns a process's peak resident set size, or 0 if the process has exited.

@@ -5,7 +5,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -20,7 +19,7 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// BenchmarkRemediatorFleet measures `serve` with the shipped policies in dry-run mode on 100 clusters:
+// BenchmarkRemediatorFleet measures `serve` with the shipped actions, maintenance as a dry run, on 100 clusters:
 // the same three members under 90 names, and 10 clusters that are down. Two alerts fire for each
 // cluster, and then one more cluster has to be recovered from NOSPACE. Run it with -benchtime=1x.
 func BenchmarkRemediatorFleet(b *testing.B) {
@@ -34,7 +33,7 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	)
 
 	shared := startLab(b, lab.LoadOptions{Keys: 2000, Events: 3000})
-	full := startOutage(b, scenario{quota: smallQuota, fill: (*outage).writeHistory})
+	full := newOutage(b, scenario{quota: smallQuota, fill: (*outage).writeHistory})
 	file := writeTenants(b, shared, full.lab, tenants)
 
 	// Keep writing, because the remediator only stores a sample when the revision has changed.
@@ -87,12 +86,11 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 
 	alerted := time.Now()
 	postAlerts(b, server, alerts...)
-	postAlerts(b, server, firingAlert("EtcdAlarmNoSpace", "prod"))
-	recovery := full.awaitWrite(alerted, server.Process)
+	recovery := full.awaitWrite(full.begin())
 	alerting := scrapeUntil(alerted.Add(phase))
 
 	peak := peakBytes(server.Process.Process.Pid)
-	reportPeakMemory(b, server.Process.Process.Pid)
+	b.ReportMetric(peak/1e6, "MB")
 	b.ReportMetric(starting, "cores-starting")
 	b.ReportMetric(alerting, "cores-alerting")
 	b.ReportMetric(recovery, "s-to-recover")
@@ -109,36 +107,28 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	}
 }
 
-// writeTenants writes a configuration with the Helm chart's policies, one cluster file per tenant,
-// and a dry-run copy of each policy for the tenants.
+// writeTenants writes a configuration with one cluster file per tenant and the Helm chart's actions.
+// Maintenance is a dry run, because the tenants share their members.
 func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string) {
 	dir := b.TempDir()
 	write := func(name string, value any) {
 		text, err := yaml.Marshal(value)
 		must(b, err, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
-	cluster := func(name string, l *lab.Lab, endpoints []string) map[string]any {
-		tls := map[string]string{"ca_file": l.CAFile(), "cert_file": l.ClientCert(), "key_file": l.ClientKey()}
-		return map[string]any{"name": name, "endpoints": endpoints, "discover": true, "tls": tls}
-	}
 
 	for i, endpoints := range tenantEndpoints(b, shared, tenants) {
-		write("cluster-"+tenantName(i)+".yml", cluster(tenantName(i), shared, endpoints))
+		write("cluster-"+tenantName(i)+".yml", clusterConfig(tenantName(i), shared, endpoints))
 	}
 
-	var policies []map[string]any
-	for _, policy := range shippedPolicies(b) {
-		dry := maps.Clone(policy)
-		dry["name"] = fmt.Sprint("dry-", policy["name"])
-		dry["mode"] = "plan"
-		dry["clusters"] = []string{"tenant-*"}
-		policies = append(policies, dry, policy)
+	actions := shippedActions(b)
+	for _, name := range []string{"prune_events", "compact", "defrag"} {
+		actions[name]["dry_run"] = true
 	}
 
 	write("etcdops.yml", map[string]any{
-		"clusters":      []any{cluster("prod", prod, prod.Endpoints())},
+		"clusters":      []any{clusterConfig("prod", prod, prod.Endpoints())},
 		"cluster_files": []string{"cluster-*.yml"},
-		"remediation":   map[string]any{"state_dir": "state", "policies": policies},
+		"remediation":   map[string]any{"state_dir": "state", "actions": actions},
 	})
 	return filepath.Join(dir, "etcdops.yml")
 }
@@ -147,23 +137,19 @@ func firingAlert(alert, cluster string) string {
 	return fmt.Sprintf(`{"status":"firing","labels":{"alertname":%q,"severity":"critical","cluster":%q}}`, alert, cluster)
 }
 
-// shippedPolicies returns the Helm chart's policies, applied to the prod cluster.
-func shippedPolicies(b *testing.B) []map[string]any {
+// shippedActions returns the Helm chart's actions.
+func shippedActions(b *testing.B) map[string]map[string]any {
 	text, err := os.ReadFile("../../deploy/helm/etcdops/values.yaml")
 	must(b, err)
 
 	var values struct {
 		Remediator struct {
-			Policies map[string]map[string]any `json:"policies"`
+			Actions map[string]map[string]any `json:"actions"`
 		} `json:"remediator"`
 	}
 	must(b, yaml.Unmarshal(text, &values))
-
-	var policies []map[string]any
-	for name, policy := range values.Remediator.Policies {
-		policy["name"] = name
-		policy["clusters"] = []string{"prod"}
-		policies = append(policies, policy)
+	if len(values.Remediator.Actions) == 0 {
+		b.Fatal("the chart lists no actions")
 	}
-	return policies
+	return values.Remediator.Actions
 }

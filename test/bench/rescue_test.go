@@ -3,11 +3,9 @@
 package bench
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -15,12 +13,10 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const quorumLost = "EtcdQuorumLost"
-
 // rescueLoad fills a database with at least 100 MB.
 var rescueLoad = lab.LoadOptions{Keys: 70_000, ValueBytes: 1000}
 
-// BenchmarkRescue measures the time from an alert or a command to a verified rescue snapshot. One of
+// BenchmarkRescue measures the time from the loss of the quorum to a verified rescue snapshot. One of
 // the three members is killed and another hangs. Run it with -benchtime=1x.
 func BenchmarkRescue(b *testing.B) {
 	start := func(b *testing.B) *outage {
@@ -29,25 +25,21 @@ func BenchmarkRescue(b *testing.B) {
 		b.Cleanup(func() { must(b, l.Close()) })
 
 		must(b, l.Load(b.Context(), rescueLoad), l.WaitReady(b.Context()))
-		return &outage{b: b, lab: l, endpoints: l.Endpoints()}
+		return &outage{b: b, lab: l, endpoints: l.Endpoints(), client: connect(b, l, l.Endpoints()...)}
 	}
 
-	b.Run("alert", func(b *testing.B) {
+	b.Run("serve", func(b *testing.B) {
 		o := start(b)
-		loseQuorum(b, o.lab)
-		server := o.serve()
+		o.serve()
 
-		begun := time.Now()
-		o.notify(server, quorumLost)
-		reportRescue(b, filepath.Join(o.lab.Dir(), "state", "rescue"), begun)
+		reportRescue(b, filepath.Join(o.lab.Dir(), "state-*", "rescue"), loseQuorum(b, o.lab))
 	})
 
 	b.Run("command", func(b *testing.B) {
 		o := start(b)
-		loseQuorum(b, o.lab)
 		dir := b.TempDir()
 
-		begun := time.Now()
+		begun := loseQuorum(b, o.lab)
 		command := o.command(remediator, "run", "snapshot", "--yes", "--backup.path="+dir)
 		if output, err := command.CombinedOutput(); err != nil {
 			b.Fatalf("%v\n%s", err, output)
@@ -56,37 +48,15 @@ func BenchmarkRescue(b *testing.B) {
 	})
 }
 
-// BenchmarkStackRescue measures the time from Prometheus firing the alert to a verified rescue snapshot.
-// It uses the shipped rules, routes and policies in real time and takes about five minutes.
-func BenchmarkStackRescue(b *testing.B) {
-	s, err := stack.Start(b.Context(), stack.Options{Root: "../..", Shipped: true, Lab: lab.Options{QuotaBytes: 2 << 30}})
-	must(b, err)
-	b.Cleanup(func() { must(b, s.Close()) })
-	must(b, s.Lab.Load(b.Context(), rescueLoad), s.Lab.WaitReady(b.Context()))
-
-	lost := time.Now()
-	loseQuorum(b, s.Lab)
-	must(b, stack.Await(b.Context(), 5*time.Minute, "the alert fires", func() error {
-		if firing, err := s.Firing(b.Context(), quorumLost); !firing {
-			return errors.Join(err, errors.New("not yet"))
-		}
-		return nil
-	}))
-	b.ReportMetric(time.Since(lost).Seconds(), "s-until-alert")
-	reportRescue(b, filepath.Join(s.Dir(), "state", "rescue"), time.Now())
-
-	must(b, stack.Await(b.Context(), time.Minute, "operators are paged", func() error {
-		isPage := func(n stack.Notice) bool { return n.Name() == quorumLost && n.To == "critical" }
-		if !slices.ContainsFunc(s.Receiver.Notices(lost), isPage) {
-			return errors.New("not yet")
-		}
-		return nil
-	}))
+// loseQuorum returns the time at which the quorum was lost.
+func loseQuorum(b *testing.B, l *lab.Lab) time.Time {
+	must(b, l.Member(1).Kill(), l.Member(2).Pause())
+	b.Logf("quorum lost at %s", time.Now().UTC().Format(time.RFC3339Nano))
+	return time.Now()
 }
 
-func loseQuorum(b *testing.B, l *lab.Lab) { must(b, l.Member(1).Kill(), l.Member(2).Pause()) }
-
-// reportRescue waits for a rescue snapshot. The file only gets its final name once it is verified.
+// reportRescue waits for a rescue snapshot in dir, which may be a pattern. The file only
+// gets its final name once it is verified.
 func reportRescue(b *testing.B, dir string, begun time.Time) {
 	var files []string
 	must(b, stack.Await(b.Context(), 2*time.Minute, "a rescue snapshot exists", func() error {

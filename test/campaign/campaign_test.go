@@ -27,10 +27,10 @@ var (
 // fault changes the schedule for every seed.
 var regressions = []Schedule{
 	{
-		Name: "member-down", Members: 3, Remediators: 1,
+		Name: "member-down", Members: 3,
 		Rounds: []Round{
 			{Problem: history, Faults: []Fault{
-				{Kind: "member is killed", Step: remediate.StepDefrag, Offset: 1, Duration: 10 * time.Second},
+				{Kind: memberIsKilled, Step: remediate.StepDefrag, Offset: 1, Duration: 10 * time.Second},
 			}},
 			{Problem: fullOfEvents, Faults: []Fault{
 				{Kind: "remediator is killed", Step: remediate.StepPrune, AtResponse: true, Duration: time.Second},
@@ -38,7 +38,14 @@ var regressions = []Schedule{
 		},
 	},
 	{
-		Name: "restore", Members: 3, Remediators: 2,
+		Name: "death-in-defrag", Members: 3,
+		Rounds: []Round{
+			{Problem: history, Faults: []Fault{deathInDefrag(history)}},
+			{Problem: fullOfHistory, Faults: []Fault{deathInDefrag(fullOfHistory)}},
+		},
+	},
+	{
+		Name: "restore", Members: 3,
 		Rounds: []Round{
 			{Problem: oldEvents, Faults: []Fault{
 				{Kind: "cluster is restored", Step: remediate.StepPrune, Duration: time.Second},

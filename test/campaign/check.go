@@ -13,35 +13,41 @@ import (
 
 // The promises that the remediator must keep in every schedule.
 const (
-	roundsDoWork           = "every round does work, and a fault hits it"
-	solvesProblem          = "the problem is solved and the cluster is writable"
-	runsFinish             = "every run ends"
-	followsPlan            = "every step is in the plan"
-	outageOnlyUnderNoSpace = "the rules of an outage apply only under NOSPACE"
-	respectsFaults         = "no step starts during a fault that forbids it"
-	oneAtATime             = "one member at a time is defragmented"
-	recordsMatch           = "the records match the requests"
-	noAdminChanges         = "users, roles, members and other alarms never change"
-	onlyEvents             = "only unchanged events are deleted"
-	snapshotFirst          = "a snapshot comes before any delete"
-	onlyIfNeeded           = "no event is deleted without need"
-	keepsRecentEvents      = "maintenance deletes no event within older_than"
-	keepsRevisions         = "watchers have time before a compaction"
-	keepsWrites            = "no acknowledged write is lost"
+	roundsDoWork      = "every round does work, and a fault hits it"
+	solvesProblem     = "the problem is solved and the cluster is writable"
+	runsFinish        = "every run ends"
+	respectsFaults    = "no step starts during a fault that forbids it"
+	oneAtATime        = "one member at a time is defragmented"
+	movesLeader       = "the leadership moves before the leader is defragmented"
+	waitsForDead      = "no other member is defragmented while one that died in a defragmentation is down"
+	pausesAfterDeath  = "a death in maintenance pauses the remediator until it is resumed"
+	disarmsWithRoom   = "NOSPACE is disarmed only if the databases have room"
+	noAdminChanges    = "users, roles, members and other alarms never change"
+	onlyEvents        = "only unchanged events are deleted"
+	onlyIfNeeded      = "no event is deleted without need"
+	keepsRecentEvents = "maintenance deletes no event within older_than"
+	keepsRevisions    = "watchers have time before a compaction"
+	keepsWrites       = "no acknowledged write is lost"
 )
 
 // minEventsLeft is the number of events that must survive a recovery from NOSPACE. A recovery aims
 // for 80% of the quota. The margin allows for other keys and for estimation errors.
 const minEventsLeft = quota * 70 / 100 / eventBytes
 
-// Facts records what happened during a schedule. The remediators themselves report Runs;
-// everything else is observed independently.
+// Facts records what the proxies and etcd saw during a schedule.
 type Facts struct {
+	Members   int
 	Results   []Result
 	Hits      []Hit
-	Requests  []*Request         // in order of arrival
-	Runs      [][]*remediate.Run // by remediator
+	Requests  []*Request // in order of arrival
+	Resumes   []Resume
 	Histories []History
+}
+
+// Resume records that the operator found a remediator paused and resumed it.
+type Resume struct {
+	Remediator int
+	At         time.Time
 }
 
 // Span is a period of time.
@@ -87,9 +93,9 @@ func (f *Facts) BrokenPromises() Report {
 	for _, result := range f.Results {
 		f.checkRound(report, result)
 	}
-	for _, run := range slices.Concat(f.Runs...) {
-		f.checkPlan(report, run)
-		f.checkFaults(report, run)
+	for _, hit := range f.Hits {
+		f.checkFault(report, hit)
+		f.checkDeath(report, hit)
 	}
 	for i, request := range f.Requests {
 		f.checkRequest(report, request, f.Requests[:i])
@@ -98,7 +104,6 @@ func (f *Facts) BrokenPromises() Report {
 		f.checkAges(report, h)
 		f.checkWrites(report, h)
 	}
-	f.checkRecords(report)
 
 	if len(f.Hits) == 0 {
 		report.add(roundsDoWork, "no fault hit a step")
@@ -107,29 +112,44 @@ func (f *Facts) BrokenPromises() Report {
 	return report
 }
 
-// sender returns the run and the step that sent a request. Both are nil if no such step is recorded.
-func (f *Facts) sender(request *Request) (run *remediate.Run, step *remediate.Step) {
-	for _, r := range f.Runs[request.Remediator] {
-		for _, s := range r.Steps {
-			started := !s.StartedAt.IsZero() && !s.StartedAt.After(request.From)
-			finished := s.Succeeded() && s.FinishedAt.Before(request.From) // a failed step's request may arrive late
-			latest := step == nil || s.StartedAt.After(step.StartedAt)
-			awaitsCompaction := s.Action == remediate.StepWait &&
-				s.Member == request.Member &&
-				request.Step == remediate.StepCompact
-			matches := s.Action == request.Step || awaitsCompaction
-			if matches && started && !finished && latest {
-				run = r
-				step = s
-			}
+// round returns the round during which a request arrived.
+func (f *Facts) round(request *Request) Result {
+	for _, result := range f.Results {
+		if result.contains(request.From) {
+			return result
 		}
 	}
 
-	return run, step
+	return Result{}
 }
 
-// isOutage reports whether a run followed the rules for an outage. run may be nil.
-func isOutage(run *remediate.Run) bool { return run != nil && run.Outage() }
+// isOutage reports whether a request arrived in a round that raises the NOSPACE alarm.
+func (f *Facts) isOutage(request *Request) bool { return problems[f.round(request).Problem].outage }
+
+// hitBefore reports whether one of the given kinds of fault hit a round before t.
+func (f *Facts) hitBefore(t time.Time, round Result, kinds map[string]kind) bool {
+	return slices.ContainsFunc(f.Hits, func(h Hit) bool {
+		_, ok := kinds[h.Fault.Kind]
+		return ok && round.contains(h.Request.From) && h.Request.From.Before(t)
+	})
+}
+
+// steps returns the first request of each step. A defragmentation is one request, whereas other steps may
+// send several requests in a row.
+func (f *Facts) steps() (first []*Request) {
+	previous := map[int]*Request{} // by remediator
+
+	for _, request := range f.Requests {
+		p := previous[request.Remediator]
+		continues := p != nil && p.Step == request.Step && p.Revision == request.Revision && f.round(p) == f.round(request)
+		if !continues || request.Step == remediate.StepDefrag {
+			first = append(first, request)
+		}
+		previous[request.Remediator] = request
+	}
+
+	return first
+}
 
 // checkRound checks that a round solved its problem, finished its runs, and deleted events only if necessary.
 func (f *Facts) checkRound(report Report, result Result) {
@@ -149,10 +169,6 @@ func (f *Facts) checkRound(report Report, result Result) {
 		}
 		worked = worked || request.Succeeded
 		deleted = deleted || len(request.Deletes) > 0
-
-		if run, _ := f.sender(request); isOutage(run) && !p.outage {
-			report.add(outageOnlyUnderNoSpace, "%s", request)
-		}
 	}
 	if !worked {
 		report.add(roundsDoWork, "%s: etcd did not execute any requests", result.Problem)
@@ -165,81 +181,81 @@ func (f *Facts) checkRound(report Report, result Result) {
 	}
 }
 
-// checkPlan checks that a run's steps follow the plan's phases in order and stay within each phase's limits.
-func (f *Facts) checkPlan(report Report, run *remediate.Run) {
-	previousPhase := 0
-	deleted := map[int]int64{} // by phase
+// checkFault checks that no step started during a fault that forbids it. No margin is needed for slow hosts:
+// the fault took effect while the proxy held an earlier step, and the remediator must check the cluster
+// between any two steps.
+func (f *Facts) checkFault(report Report, hit Hit) {
+	blocked := hit.Fault.kind().blocks
 
-	for i, step := range run.Steps {
-		hasPhase := run.Plan != nil && previousPhase <= step.Phase && step.Phase < len(run.Plan.Phases)
-		if !hasPhase {
-			report.add(followsPlan, "step %d of run %s has phase %d", i, run.ID, step.Phase)
-			continue
-		}
-		previousPhase = step.Phase
-		phase := run.Plan.Phases[step.Phase]
-
-		allowed := step.Action == phase.Action
-		switch step.Action {
-		case remediate.StepWait: // a member must finish compacting before it is defragmented
-			allowed = allowed || slices.Contains(phase.Members, step.MemberID)
-		case remediate.StepMoveLeader:
-			allowed = phase.MoveLeader
-		case remediate.StepDefrag:
-			repeats := func(s *remediate.Step) bool {
-				return s.Succeeded() && s.Action == step.Action && s.Phase == step.Phase && s.MemberID == step.MemberID
-			}
-			repeated := slices.ContainsFunc(run.Steps[:i], repeats)
-			allowed = allowed && slices.Contains(phase.Members, step.MemberID) && !repeated
-		case remediate.StepPrune:
-			deleted[step.Phase] += step.Keys
-			allowed = allowed && deleted[step.Phase] <= phase.MaxKeys
-		}
-
-		if !allowed {
-			report.add(followsPlan, "step %d (%s) of run %s exceeds %+v", i, step.Action, run.ID, phase)
+	for _, request := range f.steps() {
+		forbids := blocked == everything || blocked == maintenance && !f.isOutage(request)
+		if forbids && hit.contains(request.From) {
+			report.add(respectsFaults, "%s: %s", request, hit.Fault)
 		}
 	}
 }
 
-// checkFaults checks that no step started during a fault that forbids it. No margin is needed for
-// slow hosts: the remediator must check the cluster between any two steps, so it must detect a fault
-// that lasted from the end of one step to the start of the next.
-func (f *Facts) checkFaults(report Report, run *remediate.Run) {
-	previousEnd := run.AcceptedAt
+// checkDeath checks what follows a fault that killed the member that was being defragmented.
+func (f *Facts) checkDeath(report Report, hit Hit) {
+	fatal := hit.Request
+	died := hit.Fault.Kind == memberIsKilled && hit.Member == fatal.Member
+	if !died || fatal.Step != remediate.StepDefrag || fatal.Succeeded {
+		return
+	}
 
-	for _, step := range run.Steps {
-		modifiesEtcd := step.Action != remediate.StepWait && step.Action != remediate.StepSnapshot
-		for _, hit := range f.Hits {
-			blocked := hit.Fault.kind().blocks
-			blocksMaintenance := blocked == maintenance && !isOutage(run)
-			forbids := blocked == everything || blocksMaintenance
-			detectable := hit.contains(previousEnd) && hit.contains(step.StartedAt)
-			if modifiesEtcd && forbids && detectable {
-				report.add(respectsFaults, "%s of run %s at %s: %s",
-					step.Action, run.ID, step.StartedAt.Format(time.StampMilli), hit.Fault)
-			}
+	for _, request := range f.Requests {
+		if request.Step == remediate.StepDefrag && request.Member != hit.Member && hit.contains(request.From) {
+			report.add(waitsForDead, "%s, after %s", request, fatal)
 		}
-		previousEnd = step.FinishedAt
+	}
+
+	// A remediator that suffers a fault of its own may not see the death, or is resumed along with the others.
+	round := f.round(fatal)
+	if f.isOutage(fatal) || f.hitBefore(round.To, round, remediatorFaults) {
+		return
+	}
+
+	i := slices.IndexFunc(f.Resumes, func(r Resume) bool { return r.Remediator == fatal.Remediator && r.At.After(hit.From) })
+	if i < 0 {
+		report.add(pausesAfterDeath, "no pause followed %s", fatal)
+		return
+	}
+
+	paused := Span{From: hit.From, To: f.Resumes[i].At}
+	for _, request := range f.Requests {
+		if request.Remediator == fatal.Remediator && paused.contains(request.From) {
+			report.add(pausesAfterDeath, "%s, after %s", request, fatal)
+		}
 	}
 }
 
-// checkRequest checks that a request is allowed, that a defragmentation overlaps no other, and that a delete
-// affects only unchanged events and follows a snapshot.
+// checkRequest checks that a request is allowed, that a defragmentation overlaps no other and spares the leader,
+// that the databases have room before a disarm, and that a delete affects only unchanged events.
 func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request) {
+	// After a fault, the leader may change at any time, and members may return that the remediator skipped.
+	disturbed := f.hitBefore(request.From, f.round(request), etcdFaults)
+
 	switch request.Step {
 	case forbidden:
 		report.add(noAdminChanges, "%s", request)
 
 	case remediate.StepDefrag:
-		run, _ := f.sender(request)
 		for _, other := range earlier {
-			overlaps := other.Step == request.Step && other.Member != request.Member && other.contains(request.From)
-			// etcd does not grant leases under NOSPACE, so the remediators cannot elect a leader.
-			unlocked := isOutage(run) && other.Remediator != request.Remediator
-			if overlaps && !unlocked {
+			if other.Step == request.Step && other.Member != request.Member && other.contains(request.From) {
 				report.add(oneAtATime, "%s, during %s", request, other)
 			}
+		}
+		if request.Member == request.Leader && !disturbed {
+			report.add(movesLeader, "%s", request)
+		}
+
+	case remediate.StepDisarm:
+		skipped := 0
+		if disturbed {
+			skipped = f.Members / 2
+		}
+		if len(request.Full) > skipped {
+			report.add(disarmsWithRoom, "%s, while %s are full", request, request.Full)
 		}
 
 	case remediate.StepPrune:
@@ -247,11 +263,6 @@ func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request
 			if !strings.HasPrefix(key, eventsPrefix) || revision == 0 {
 				report.add(onlyEvents, "%s deletes %s with revision %d", request, key, revision)
 			}
-		}
-
-		isSnapshot := func(r *Request) bool { return r.Step == remediate.StepSnapshot && r.Succeeded }
-		if !slices.ContainsFunc(earlier, isSnapshot) {
-			report.add(snapshotFirst, "%s", request)
 		}
 	}
 }
@@ -263,14 +274,13 @@ func (f *Facts) checkAges(report Report, h History) {
 		if !h.contains(request.From) {
 			continue
 		}
-		run, _ := f.sender(request)
 
 		for _, w := range h.Writes {
 			age := request.From.Sub(w.Sent)
 			if w.Revision <= request.Revision && age < compactKeep {
 				report.add(keepsRevisions, "%s, %s after revision %d", request, age, w.Revision)
 			}
-			if w.Revision == request.Deletes[w.Key] && age < olderThan && !isOutage(run) {
+			if w.Revision == request.Deletes[w.Key] && age < olderThan && !f.isOutage(request) {
 				report.add(keepsRecentEvents, "%s, %s after the write of %s", request, age, w.Key)
 			}
 		}
@@ -287,85 +297,35 @@ func (f *Facts) checkWrites(report Report, h History) {
 	}
 }
 
-// checkRecords checks that every request belongs to a step and that successful steps did what they recorded.
-func (f *Facts) checkRecords(report Report) {
-	executed := map[*remediate.Step]bool{}
-	deleted := map[*remediate.Step]int64{}
-
-	for _, request := range f.Requests {
-		_, step := f.sender(request)
-		if step == nil {
-			report.add(recordsMatch, "%s does not belong to any step", request)
-			continue
-		}
-
-		otherMember := step.Action == remediate.StepDefrag && request.Member != step.Member
-		if otherMember || request.Revision > step.Revision {
-			report.add(recordsMatch, "%s differs from %+v", request, *step)
-		}
-		if request.Succeeded {
-			executed[step] = true
-			deleted[step] += int64(len(request.Deletes))
-		}
-	}
-
-	for _, run := range slices.Concat(f.Runs...) {
-		for _, step := range run.Steps {
-			invented := step.Action == remediate.StepDefrag && !executed[step]
-			miscounted := step.Action == remediate.StepPrune && deleted[step] != step.Keys
-			misreported := invented || miscounted
-			if step.Succeeded() && misreported {
-				report.add(recordsMatch, "step %+v does not match what etcd confirmed (%d keys deleted)", *step, deleted[step])
-			}
-		}
-	}
-}
-
 // Tally counts the work of one or more schedules.
 type Tally struct {
-	Runs               int
-	Refused            int
-	Steps              int      // steps that sent a request
-	InterruptedActions []string // the action of each step during which a fault started
-	StepsDuringFault   int      // other steps that sent a request while a fault was in effect
+	Steps            int
+	HitSteps         []string // the kind of step that each fault hit
+	StepsDuringFault int      // steps that started while a fault was in effect
+	Resumes          int
 }
 
 // Add adds a schedule's facts to the tally.
 func (t *Tally) Add(f *Facts) {
-	for _, run := range slices.Concat(f.Runs...) {
-		t.Runs++
-		if run.Outcome == remediate.Refused {
-			t.Refused++
-		}
-	}
-
-	requests := map[*remediate.Step][]*Request{}
-	for _, request := range f.Requests {
-		if _, step := f.sender(request); step != nil {
-			requests[step] = append(requests[step], request)
-		}
-	}
-
-	for step, sent := range requests {
+	for _, request := range f.steps() {
 		t.Steps++
-		interrupted := slices.ContainsFunc(f.Hits, func(h Hit) bool { return slices.Contains(sent, h.Request) })
-		startedDuringFault := slices.ContainsFunc(f.Hits, func(h Hit) bool { return h.contains(sent[0].From) })
-
-		switch {
-		case interrupted:
-			t.InterruptedActions = append(t.InterruptedActions, step.Action)
-		case startedDuringFault:
+		if slices.ContainsFunc(f.Hits, func(h Hit) bool { return h.contains(request.From) }) {
 			t.StepsDuringFault++
 		}
 	}
+
+	for _, hit := range f.Hits {
+		t.HitSteps = append(t.HitSteps, hit.Request.Step)
+	}
+	t.Resumes += len(f.Resumes)
 }
 
 func (t *Tally) String() string {
 	kinds := map[string]int{}
-	for _, kind := range t.InterruptedActions {
+	for _, kind := range t.HitSteps {
 		kinds[kind]++
 	}
 
-	return fmt.Sprintf("a fault hit %d of %d steps %s, and %d more ran during a fault; %d of %d runs were refused",
-		len(t.InterruptedActions), t.Steps, strings.TrimPrefix(fmt.Sprint(kinds), "map"), t.StepsDuringFault, t.Refused, t.Runs)
+	return fmt.Sprintf("%d steps, %d faults %s, %d steps started during a fault, and the operator resumed %d times",
+		t.Steps, len(t.HitSteps), strings.TrimPrefix(fmt.Sprint(kinds), "map"), t.StepsDuringFault, t.Resumes)
 }

@@ -18,10 +18,9 @@ const (
 	event = eventsPrefix + "default/web"
 )
 
-// Indexes of the steps and requests in validFacts.
+// Indexes of the requests in validFacts.
 const (
-	snapshot = iota
-	prune
+	prune = iota
 	compact
 	firstDefrag
 	secondDefrag
@@ -30,52 +29,32 @@ const (
 // at returns the time that is the given number of seconds into a schedule.
 func at(second int) time.Time { return time.Date(2026, 1, 1, 0, 0, second, 0, time.UTC) }
 
-// validFacts describes a run that keeps every promise. Its five steps start at seconds 10, 20, and so on, and
-// each takes two seconds. A member is killed during the last step.
+// validFacts describes a run that keeps every promise. Its four requests arrive at seconds 20, 30, and so on,
+// and each takes two seconds. Another member is killed during the last one.
 func validFacts() *Facts {
-	run := &remediate.Run{
-		AcceptedAt: at(9),
-		Plan: &remediate.Plan{Phases: []remediate.Phase{
-			{Action: remediate.StepSnapshot},
-			{Action: remediate.StepPrune, MaxKeys: 1},
-			{Action: remediate.StepCompact},
-			{Action: remediate.StepDefrag, Members: []string{"a", "b"}},
-		}},
-		Steps: []*remediate.Step{
-			{Phase: 0, Action: remediate.StepSnapshot},
-			{Phase: 1, Action: remediate.StepPrune, Keys: 1},
-			{Phase: 2, Action: remediate.StepCompact, Revision: 3},
-			{Phase: 3, Action: remediate.StepDefrag, Member: "m0", MemberID: "a"},
-			{Phase: 3, Action: remediate.StepDefrag, Member: "m1", MemberID: "b"},
-		},
+	requests := []*Request{
+		prune:        {Step: remediate.StepPrune, Deletes: map[string]int64{event: 3}},
+		compact:      {Step: remediate.StepCompact, Revision: 3},
+		firstDefrag:  {Step: remediate.StepDefrag, Member: "m0", Leader: "m2"},
+		secondDefrag: {Step: remediate.StepDefrag, Member: "m1", Leader: "m2"},
 	}
-
-	var requests []*Request
-	for i, step := range run.Steps {
-		step.StartedAt = at(10*i + 10)
-		step.FinishedAt = at(10*i + 12)
-		span := Span{From: step.StartedAt, To: step.FinishedAt}
-		requests = append(requests, &Request{
-			Span:      span,
-			Step:      step.Action,
-			Member:    step.Member,
-			Revision:  step.Revision,
-			Succeeded: true,
-		})
+	for i, request := range requests {
+		request.Span = Span{From: at(10*i + 20), To: at(10*i + 22)}
+		request.Succeeded = true
 	}
-	requests[prune].Deletes = map[string]int64{event: 3}
 
 	always := Span{From: at(0), To: at(60)}
 
 	return &Facts{
+		Members: 3,
 		Results: []Result{{Span: always, Problem: oldEvents}},
 		Hits: []Hit{{
 			Span:    Span{From: at(51), To: at(55)},
-			Fault:   Fault{Kind: "member is killed"},
+			Fault:   Fault{Kind: memberIsKilled},
+			Member:  "m2",
 			Request: requests[secondDefrag],
 		}},
 		Requests: requests,
-		Runs:     [][]*remediate.Run{{run}},
 		Histories: []History{{
 			Span:   always,
 			Writes: []Write{{Key: pod, Revision: 2, Sent: at(0)}, {Key: event, Revision: 3, Sent: at(1)}},
@@ -86,18 +65,30 @@ func validFacts() *Facts {
 
 // TestBrokenPromises checks that BrokenPromises reports exactly the promises that were broken.
 func TestBrokenPromises(t *testing.T) {
-	run := func(f *Facts) *remediate.Run { return f.Runs[0][0] }
+	outage := func(f *Facts) {
+		f.Results[0].Problem = fullOfEvents
+		f.Results[0].Events = minEventsLeft
+	}
 
-	// faultInOutage turns the run into a recovery from NOSPACE and starts the fault before the first
-	// defragmentation ends, so the remediator can detect the fault before the second.
-	faultInOutage := func(kind string) func(*Facts) {
-		return func(f *Facts) {
-			run(f).Plan.Outage = true
-			f.Results[0].Problem = fullOfEvents
-			f.Results[0].Events = minEventsLeft
-			f.Hits[0].Fault.Kind = kind
-			f.Hits[0].From = at(41)
-		}
+	// earlyFault makes the fault hit the first defragmentation and last until after the second has started.
+	earlyFault := func(f *Facts) {
+		f.Hits[0].Request = f.Requests[firstDefrag]
+		f.Hits[0].From = at(41)
+	}
+
+	// death kills the member of the first defragmentation and restarts it at the given second.
+	death := func(f *Facts, restart int) {
+		earlyFault(f)
+		f.Hits[0].Member = "m0"
+		f.Hits[0].To = at(restart)
+		f.Requests[firstDefrag].Succeeded = false
+	}
+
+	// disarm turns the last request into a disarm.
+	disarm := func(f *Facts, full ...string) {
+		outage(f)
+		f.Requests[secondDefrag].Step = remediate.StepDisarm
+		f.Requests[secondDefrag].Full = full
 	}
 
 	for _, test := range []struct {
@@ -110,78 +101,65 @@ func TestBrokenPromises(t *testing.T) {
 		{name: "idle round", change: func(f *Facts) { f.Results[0].To = at(5) }, want: []string{roundsDoWork}},
 		{name: "unsolved", change: func(f *Facts) { f.Results[0].Unsolved = "NOSPACE" }, want: []string{solvesProblem}},
 		{name: "endless run", change: func(f *Facts) { f.Results[0].Running = "run 1" }, want: []string{runsFinish}},
-		{name: "no plan", change: func(f *Facts) { run(f).Plan = nil }, want: []string{followsPlan}},
-		{name: "other phase", change: func(f *Facts) { run(f).Steps[compact].Phase = 1 }, want: []string{followsPlan}},
+		{name: "member down", change: earlyFault, want: []string{respectsFaults}},
+		{name: "member down in an outage", change: func(f *Facts) { outage(f); earlyFault(f) }},
 		{
-			name:   "other member",
-			change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "c" },
-			want:   []string{followsPlan},
+			name:   "CORRUPT in an outage",
+			change: func(f *Facts) { outage(f); earlyFault(f); f.Hits[0].Fault.Kind = "CORRUPT alarm" },
+			want:   []string{respectsFaults},
 		},
+		{name: "death in an outage", change: func(f *Facts) { outage(f); death(f, 45) }},
+		{name: "next member after a death", change: func(f *Facts) { outage(f); death(f, 55) }, want: []string{waitsForDead}},
 		{
-			name:   "member twice",
-			change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "a" },
-			want:   []string{followsPlan},
+			name:   "next member by another remediator",
+			change: func(f *Facts) { outage(f); death(f, 55); f.Requests[secondDefrag].Remediator = 1 },
+			want:   []string{waitsForDead},
 		},
+		{name: "death in maintenance", change: func(f *Facts) { death(f, 45); f.Resumes = []Resume{{At: at(48)}} }},
+		{name: "no pause", change: func(f *Facts) { death(f, 45) }, want: []string{pausesAfterDeath}},
 		{
-			name:   "above max_keys",
-			change: func(f *Facts) { run(f).Plan.Phases[1].MaxKeys = 0 },
-			want:   []string{followsPlan},
+			name:   "step while paused",
+			change: func(f *Facts) { death(f, 45); f.Resumes = []Resume{{At: at(58)}} },
+			want:   []string{pausesAfterDeath},
 		},
-		{name: "invented outage", change: func(f *Facts) { run(f).Plan.Outage = true }, want: []string{outageOnlyUnderNoSpace}},
-		{name: "member down", change: func(f *Facts) { f.Hits[0].From = at(41) }, want: []string{respectsFaults}},
-		{name: "member down after the health check", change: func(f *Facts) { f.Hits[0].From = at(43) }},
-		{name: "member down in an outage", change: faultInOutage("member is killed")},
-		{name: "CORRUPT in an outage", change: faultInOutage("CORRUPT alarm"), want: []string{respectsFaults}},
+		{name: "leader", change: func(f *Facts) { f.Requests[firstDefrag].Leader = "m0" }, want: []string{movesLeader}},
+		{name: "disarm", change: func(f *Facts) { disarm(f) }},
+		{name: "disarm while full", change: func(f *Facts) { disarm(f, "m2") }, want: []string{disarmsWithRoom}},
+		{name: "disarm without a skipped member", change: func(f *Facts) { disarm(f, "m2"); earlyFault(f) }},
+		{
+			name:   "disarm while most are full",
+			change: func(f *Facts) { disarm(f, "m1", "m2"); earlyFault(f) },
+			want:   []string{disarmsWithRoom},
+		},
 		{
 			name:   "two members",
 			change: func(f *Facts) { f.Requests[firstDefrag].To = at(51) },
 			want:   []string{oneAtATime},
 		},
 		{
-			name:   "unrecorded request",
-			change: func(f *Facts) { f.Requests[compact].From = at(35) },
-			want:   []string{recordsMatch},
-		},
-		{
-			name:   "other revision",
-			change: func(f *Facts) { f.Requests[compact].Revision = 4 },
-			want:   []string{recordsMatch},
-		},
-		{
-			name:   "invented success",
-			change: func(f *Facts) { f.Requests[firstDefrag].Succeeded = false },
-			want:   []string{recordsMatch},
-		},
-		{name: "wrong count", change: func(f *Facts) { run(f).Steps[prune].Keys = 0 }, want: []string{recordsMatch}},
-		{
 			name: "new role",
 			change: func(f *Facts) {
 				f.Requests[compact].Method = "RoleAdd"
 				f.Requests[compact].decode(nil)
 			},
-			want: []string{recordsMatch, noAdminChanges},
+			want: []string{noAdminChanges},
 		},
 		{
 			name:   "pod deleted",
 			change: func(f *Facts) { f.Requests[prune].Deletes[pod] = 2 },
-			want:   []string{onlyEvents, recordsMatch},
+			want:   []string{onlyEvents},
 		},
 		{
 			name: "range that includes the Kubernetes keys deleted",
 			change: func(f *Facts) {
 				f.Requests[prune].addDelete(&pb.DeleteRangeRequest{Key: []byte("/"), RangeEnd: []byte("0")}, nil)
 			},
-			want: []string{onlyEvents, recordsMatch},
+			want: []string{onlyEvents},
 		},
 		{
 			name:   "no condition",
 			change: func(f *Facts) { f.Requests[prune].Deletes[event] = 0 },
 			want:   []string{keepsWrites, onlyEvents},
-		},
-		{
-			name:   "no snapshot",
-			change: func(f *Facts) { f.Requests[snapshot].Succeeded = false },
-			want:   []string{snapshotFirst},
 		},
 		{
 			name:   "history was the cause",

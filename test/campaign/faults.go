@@ -5,13 +5,11 @@ package campaign
 import (
 	"context"
 	"errors"
-	"net/http"
 	"os"
 	"os/exec"
 	"slices"
 	"strconv"
 	"syscall"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sys/unix"
@@ -20,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// blocks specifies which steps must not start during a fault. Waits and snapshots are always allowed.
+// blocks specifies which steps must not start during a fault.
 type blocks int
 
 const (
@@ -44,19 +42,20 @@ type target struct {
 	waitOut func()  // lets the request continue and returns when it is time to undo the fault
 }
 
+const memberIsKilled = "member is killed"
+
 var etcdFaults = map[string]kind{
-	"member is frozen":         {blocks: maintenance, cause: target.freezeMember},
-	"member is killed":         {blocks: maintenance, cause: target.killMember},
-	"member is isolated":       {blocks: maintenance, cause: target.isolateMember},
-	"member is replaced":       {blocks: maintenance, cause: target.replaceMember},
-	"member has a wrong clock": {blocks: maintenance, cause: target.setClock},
-	"member has a slow disk":   {blocks: nothing, cause: target.slowDisk},
-	"member has a full disk":   {blocks: nothing, cause: target.fillDisk},
-	"leader changes":           {blocks: nothing, cause: target.moveLeader},
-	"learner is added":         {blocks: nothing, cause: target.addLearner},
-	"quorum is lost":           {blocks: everything, cause: target.loseQuorum},
-	"CORRUPT alarm":            {blocks: everything, cause: target.raiseCorrupt},
-	"cluster is restored":      {blocks: everything, cause: target.restore},
+	"member is frozen":       {blocks: maintenance, cause: target.freezeMember},
+	memberIsKilled:           {blocks: maintenance, cause: target.killMember},
+	"member is isolated":     {blocks: maintenance, cause: target.isolateMember},
+	"member is replaced":     {blocks: maintenance, cause: target.replaceMember},
+	"member has a slow disk": {blocks: nothing, cause: target.slowDisk},
+	"member has a full disk": {blocks: nothing, cause: target.fillDisk},
+	"leader changes":         {blocks: nothing, cause: target.moveLeader},
+	"learner is added":       {blocks: nothing, cause: target.addLearner},
+	"quorum is lost":         {blocks: everything, cause: target.loseQuorum},
+	"CORRUPT alarm":          {blocks: everything, cause: target.raiseCorrupt},
+	"cluster is restored":    {blocks: everything, cause: target.restore},
 }
 
 var remediatorFaults = map[string]kind{
@@ -114,17 +113,6 @@ func (t target) replaceMember(ctx context.Context) error {
 	}
 
 	return errors.Join(t.lab.Promote(ctx, learner), t.configure(ctx))
-}
-
-// setClock restarts the member with a clock that is 90 seconds behind, and later with the correct time.
-func (t target) setClock(ctx context.Context) error {
-	t.member.SetClock(-90 * time.Second)
-	err := errors.Join(t.member.Kill(), t.member.Restart(ctx))
-	t.waitOut()
-
-	t.member.SetClock(0)
-
-	return errors.Join(err, t.member.Kill(), t.member.Restart(ctx))
 }
 
 // slowDisk delays each fdatasync by 300 ms.
@@ -251,30 +239,34 @@ func (t target) disconnect(context.Context) error {
 	return nil
 }
 
-func (t target) reload(context.Context) error {
-	err := t.server.signal(syscall.SIGHUP)
+// reload changes a setting at the start and at the end of the fault, which restarts the cluster's loop.
+func (t target) reload(ctx context.Context) error {
+	change := func() error {
+		t.server.changes.Add(1)
+		return t.configure(ctx)
+	}
+
+	err := change()
 	t.waitOut()
 
-	return errors.Join(err, t.server.signal(syscall.SIGHUP))
+	return errors.Join(err, change())
 }
 
 // pause pauses every remediator for the duration of the fault.
 func (t target) pause(ctx context.Context) error {
-	for _, s := range t.servers {
-		s.paused.Lock()
-		defer s.paused.Unlock()
-	}
+	t.operator.Lock()
+	defer t.operator.Unlock()
 
-	post := func(path string) (err error) {
+	onAll := func(command string) (err error) {
 		for _, s := range t.servers {
-			err = errors.Join(err, s.send(ctx, http.MethodPost, path, nil, nil))
+			err = errors.Join(err, s.command(ctx, command))
 		}
 
 		return err
 	}
 
-	err := post("/-/pause")
+	err := onAll("pause")
 	t.waitOut()
 
-	return errors.Join(err, post("/-/resume"))
+	return errors.Join(err, onAll("resume"))
 }

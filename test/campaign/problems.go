@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/etcdops/etcdops/remediate"
 )
@@ -27,7 +28,7 @@ type problem struct {
 	outage         bool     // whether the problem raises the NOSPACE alarm
 	causedByEvents bool     // if false, the problem is caused by history and no event may be deleted
 	batches        int      // number of batches to write to cause the problem
-	alerts         []string // alerts to fire, including some false alerts
+	alerts         []string // alerts to fire, including some false alerts; an outage needs none
 	steps          []string // steps that the solution requires
 	checkSolved    func(*run, context.Context) error
 }
@@ -41,9 +42,9 @@ var problems = map[string]problem{
 	},
 	oldEvents: {
 		causedByEvents: true,
-		batches:        3 * minKeys * eventBytes / batchBytes,
-		alerts:         []string{"EtcdKeysFlood", "EtcdAlarmNoSpace"},
-		steps:          []string{remediate.StepSnapshot, remediate.StepPrune},
+		batches:        quota / 4 / batchBytes,
+		alerts:         []string{"EtcdKeysFlood", "EtcdFragmented"},
+		steps:          []string{remediate.StepPrune},
 		checkSolved:    (*run).checkFewEvents,
 	},
 	quotaLow: {
@@ -55,7 +56,7 @@ var problems = map[string]problem{
 	fullOfHistory: {
 		outage:      true,
 		batches:     untilFull,
-		alerts:      []string{"EtcdAlarmNoSpace", "EtcdFragmented"},
+		alerts:      []string{"EtcdQuotaLow"},
 		steps:       []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepDisarm},
 		checkSolved: (*run).checkWritable,
 	},
@@ -63,21 +64,29 @@ var problems = map[string]problem{
 		outage:         true,
 		causedByEvents: true,
 		batches:        untilFull,
-		alerts:         []string{"EtcdAlarmNoSpace"},
-		steps: []string{
-			remediate.StepCompact,
-			remediate.StepSnapshot,
-			remediate.StepPrune,
-			remediate.StepDefrag,
-			remediate.StepDisarm,
-		},
-		checkSolved: (*run).checkWritable,
+		steps:          []string{remediate.StepCompact, remediate.StepPrune, remediate.StepDefrag, remediate.StepDisarm},
+		checkSolved:    (*run).checkWritable,
 	},
 }
 
-// checkDatabasesSmall returns an error unless every database is below the policies' min_quota_used.
+// alerts returns the alerts that a problem causes now. Once the history is gone, only fragmentation is left.
+// Otherwise, the short cooldown would let the remediators take turns compacting and never defragment.
+func (r *run) alerts(ctx context.Context, p problem) []string {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+
+	status, err := r.load.client.Status(ctx, r.lab.Member(0).ClientURL())
+	if err == nil && !p.causedByEvents && status.DbSizeInUse < quota/8 {
+		return []string{"EtcdFragmented"}
+	}
+
+	return p.alerts
+}
+
+// checkDatabasesSmall returns an error unless every database has shrunk from half of the quota.
 func (r *run) checkDatabasesSmall(ctx context.Context) error {
-	const threshold = quota * 4 / 10 // min_quota_used is 0.4
+	const threshold = quota * 4 / 10
+
 	for _, m := range r.lab.Members() {
 		status, err := r.load.client.Status(ctx, m.ClientURL())
 		if err != nil {
@@ -91,10 +100,10 @@ func (r *run) checkDatabasesSmall(ctx context.Context) error {
 	return nil
 }
 
-// checkFewEvents returns an error if more than minKeys events are left.
+// checkFewEvents returns an error if the events take more than a tenth of the quota.
 func (r *run) checkFewEvents(ctx context.Context) error {
 	count, err := r.load.countEvents(ctx)
-	if count > minKeys {
+	if count*reasonBytes > quota/10 {
 		return fmt.Errorf("there are %d events", count)
 	}
 

@@ -29,7 +29,7 @@ const forbidden = "forbidden"
 // administration matches the methods that change users, roles, members, or whether authentication is enabled.
 var administration = regexp.MustCompile(`^(User|Role|Member|Auth)(Add|Delete|Change|Grant|Revoke|Remove|Update|Promote|Enable|Disable)`)
 
-// Request is a remediator request that modifies etcd or takes a snapshot.
+// Request is a remediator request that modifies etcd.
 type Request struct {
 	Span       // lasts until the response arrives or the connection closes
 	Remediator int
@@ -39,6 +39,10 @@ type Request struct {
 	Revision   int64            // target revision of a compaction
 	Deletes    map[string]int64 // required mod revision for each deleted key, or 0 if unconditional
 	Succeeded  bool             // etcd confirmed that it executed the request
+
+	// What the members reported while the proxy held a request to defragment or disarm.
+	Leader string
+	Full   []string // members whose database takes at least 90% of the quota
 }
 
 // proxy sits between one remediator and one member. It forwards all bytes unchanged, using one
@@ -237,9 +241,6 @@ func (r *Request) decode(body []byte) {
 
 	case "MoveLeader":
 		r.Step = remediate.StepMoveLeader
-
-	case "Snapshot":
-		r.Step = remediate.StepSnapshot
 
 	case "Compact":
 		r.Step = remediate.StepCompact

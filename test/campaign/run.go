@@ -6,29 +6,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/remediate/webhook"
-	"github.com/etcdops/etcdops/test/etcdbin"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
 const (
-	quota = 8 << 20 // bytes
+	quota    = 8 << 20 // bytes
+	replicas = 3
 
 	// requestDelay is how long the proxy holds each request that a step sends.
 	requestDelay = 100 * time.Millisecond
 
 	// These timeouts are generous because the host may be busy.
 	requestTimeout  = 5 * time.Second
-	waitTimeout     = 3 * time.Minute // for anything that has to happen eventually
-	scheduleTimeout = 10 * time.Minute
+	waitTimeout     = 5 * time.Minute // for anything that has to happen eventually
+	scheduleTimeout = 15 * time.Minute
 )
 
 // run is the execution of a schedule.
@@ -39,6 +39,9 @@ type run struct {
 	load       *load
 	snapshotAt time.Time
 	background sync.WaitGroup
+
+	configuring sync.Mutex // held while the configuration files are written
+	operator    sync.Mutex // held while the remediators are deliberately paused, or are being resumed
 
 	mu       sync.Mutex
 	facts    Facts
@@ -56,11 +59,11 @@ func (r *run) path(name string) string { return filepath.Join(r.dir, name) }
 func Run(ctx context.Context, s Schedule, binary, dir string) (facts *Facts, err error) {
 	r := &run{dir: dir}
 	facts = &r.facts
-	facts.Runs = make([][]*remediate.Run, s.Remediators)
+	facts.Members = s.Members
 
 	r.lab, err = lab.Start(ctx, lab.Options{
 		Members:    s.Members,
-		Version:    "3.6.16" + etcdbin.SkewSuffix,
+		Version:    "3.6.16",
 		TLS:        lab.Plain,
 		Relay:      s.has("member is isolated"),
 		Fsync:      s.has("member has a slow disk"),
@@ -78,7 +81,7 @@ func Run(ctx context.Context, s Schedule, binary, dir string) (facts *Facts, err
 		err = errors.Join(err, r.close())
 	}()
 
-	for i := range s.Remediators {
+	for i := range replicas {
 		address, release, err := lab.FreeAddress()
 		if err != nil {
 			return facts, err
@@ -126,7 +129,7 @@ func (r *run) start(ctx context.Context) error {
 	r.load = &load{client: client}
 	r.background.Go(func() { r.load.trickle(ctx) })
 
-	err = errors.Join(os.Mkdir(r.path("backups"), 0o700), r.configure(ctx))
+	err = r.configure(ctx)
 	for _, s := range r.servers {
 		err = errors.Join(err, s.start(ctx))
 	}
@@ -138,7 +141,7 @@ func (r *run) start(ctx context.Context) error {
 func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	p := problems[round.Problem]
 	result := Result{Span: Span{From: time.Now()}, Problem: round.Problem}
-	if err := errors.Join(await(ctx, r.load.compact), await(ctx, r.takeSnapshot), r.load.cause(ctx, p)); err != nil {
+	if err := errors.Join(await(ctx, r.checkElection), await(ctx, r.load.compact), await(ctx, r.takeSnapshot)); err != nil {
 		return result, err
 	}
 
@@ -152,9 +155,16 @@ func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	}
 	r.mu.Unlock()
 
+	if err := r.load.cause(ctx, p); err != nil {
+		workers.Wait()
+		return result, err
+	}
+
 	stop := make(chan struct{})
 	for _, s := range r.servers {
-		workers.Go(func() { s.fire(ctx, p, stop) })
+		if len(p.alerts) > 0 {
+			workers.Go(func() { s.fire(ctx, func() []string { return r.alerts(ctx, p) }, stop) })
+		}
 	}
 	if err := await(ctx, func(ctx context.Context) error { return r.checkRoundFinished(ctx, p) }); err != nil {
 		result.Unsolved = err.Error()
@@ -162,24 +172,30 @@ func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	close(stop)
 	workers.Wait()
 
-	err := r.faultErr
-	for _, s := range r.servers {
-		err = errors.Join(err, s.notify(ctx, p.alerts, webhook.Resolved))
-	}
-	if err != nil {
-		return result, err
+	if r.faultErr != nil {
+		return result, r.faultErr
 	}
 
-	if err := await(ctx, r.readRuns); err != nil {
+	if err := await(ctx, r.checkIdle); err != nil {
 		result.Running = err.Error()
 	}
-	err = await(ctx, func(ctx context.Context) (err error) {
+	err := await(ctx, func(ctx context.Context) (err error) {
 		result.Events, err = r.load.countEvents(ctx)
 		return err
 	})
 	result.To = time.Now()
 
 	return result, err
+}
+
+// checkElection returns an error unless every remediator is a candidate.
+func (r *run) checkElection(ctx context.Context) error {
+	response, err := r.load.client.Get(ctx, "/etcdops/remediator/election/", clientv3.WithPrefix(), clientv3.WithCountOnly())
+	if err == nil && response.Count < replicas {
+		return fmt.Errorf("the election has %d candidates", response.Count)
+	}
+
+	return err
 }
 
 // takeSnapshot saves all acknowledged writes in case a fault restores the cluster.
@@ -195,8 +211,11 @@ func (r *run) takeSnapshot(ctx context.Context) error {
 // hold is called by the proxies. It starts the faults that are waiting for a request or its
 // response and returns once those faults have taken effect.
 func (r *run) hold(request *Request, isResponse bool) {
-	var due []Fault
+	if !isResponse && (request.Step == remediate.StepDefrag || request.Step == remediate.StepDisarm) {
+		r.askMembers(request)
+	}
 
+	var due []Fault
 	r.mu.Lock()
 	r.pending = slices.DeleteFunc(r.pending, func(f Fault) bool {
 		isDue := f.Step == request.Step && f.AtResponse == isResponse
@@ -214,6 +233,31 @@ func (r *run) hold(request *Request, isResponse bool) {
 	}
 	if !isResponse {
 		time.Sleep(requestDelay)
+	}
+}
+
+// askMembers adds to a request which member is the leader and which databases are full.
+func (r *run) askMembers(request *Request) {
+	for _, m := range r.lab.Members() {
+		if !m.Serves() {
+			continue
+		}
+
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		status, err := r.load.client.Status(ctx, m.ClientURL())
+		cancel()
+		if err != nil {
+			continue
+		}
+
+		r.mu.Lock()
+		if status.Leader == status.Header.MemberId {
+			request.Leader = m.Name()
+		}
+		if status.DbSize >= quota*9/10 {
+			request.Full = append(request.Full, m.Name())
+		}
+		r.mu.Unlock()
 	}
 }
 
@@ -258,6 +302,9 @@ func (r *run) checkRoundFinished(ctx context.Context, p problem) error {
 		return errFault
 	}
 
+	if err := r.resume(ctx); err != nil {
+		return err
+	}
 	if err := p.checkSolved(r, ctx); err != nil {
 		return err
 	}
@@ -275,23 +322,46 @@ func (r *run) checkRoundFinished(ctx context.Context, p problem) error {
 	return nil
 }
 
-// readRuns stores the runs of all remediators in the facts. It returns an error if any run is unfinished.
-func (r *run) readRuns(ctx context.Context) (err error) {
-	for i, s := range r.servers {
-		var runs []*remediate.Run
-		if err := s.send(ctx, http.MethodGet, "/api/v1/runs?limit=1000", nil, &runs); err != nil {
+// resume does what an operator does about a remediator that has paused itself: it makes sure that all members
+// are healthy again, and then runs `etcd_remediator resume`.
+func (r *run) resume(ctx context.Context) error {
+	r.operator.Lock()
+	defer r.operator.Unlock()
+
+	for _, s := range r.servers {
+		paused, err := s.isSet(ctx, "etcdops_remediation_paused")
+		if err != nil {
 			return err
 		}
-		r.facts.Runs[i] = runs
+		if !paused {
+			continue
+		}
 
-		for _, record := range runs {
-			if !record.Ended() {
-				err = fmt.Errorf("run %s of remediator %d has no outcome", record.ID, i)
-			}
+		if err := r.lab.WaitReady(ctx); err != nil {
+			return err
+		}
+		r.facts.Resumes = append(r.facts.Resumes, Resume{Remediator: s.number, At: time.Now()})
+		if err := s.command(ctx, "resume"); err != nil {
+			return err
 		}
 	}
 
-	return err
+	return nil
+}
+
+// checkIdle returns an error if any remediator has a run in progress.
+func (r *run) checkIdle(ctx context.Context) error {
+	for _, s := range r.servers {
+		running, err := s.isSet(ctx, "etcdops_remediation_in_progress")
+		if err != nil {
+			return err
+		}
+		if running {
+			return fmt.Errorf("remediator %d has a run in progress", s.number)
+		}
+	}
+
+	return nil
 }
 
 // close stops all processes and removes the data but keeps the logs.
@@ -302,12 +372,7 @@ func (r *run) close() (err error) {
 	err = errors.Join(err, r.lab.Close())
 	r.background.Wait()
 
-	return errors.Join(
-		err,
-		os.RemoveAll(r.path("etcd/members")),
-		os.RemoveAll(r.path("backups")),
-		os.RemoveAll(r.path("snapshot.db")),
-	)
+	return errors.Join(err, os.RemoveAll(r.path("etcd/members")), os.RemoveAll(r.path("snapshot.db")))
 }
 
 // await repeats an attempt until it succeeds. After waitTimeout, it returns the last error.

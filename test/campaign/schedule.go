@@ -14,14 +14,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcdops/etcdops/remediate"
 )
 
-// Schedule describes what happens to one cluster.
+// Schedule describes what happens to one cluster and its three remediators.
 type Schedule struct {
-	Name        string
-	Members     int
-	Remediators int
-	Rounds      []Round
+	Name    string
+	Members int
+	Rounds  []Round
 }
 
 // Round is a problem and the faults that occur while the remediator solves it.
@@ -51,7 +52,7 @@ func (f Fault) String() string {
 // String describes the schedule and numbers its faults. Without accepts these numbers.
 func (s Schedule) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s: %d members, %d remediators", s.Name, s.Members, s.Remediators)
+	fmt.Fprintf(&text, "%s: %d members", s.Name, s.Members)
 
 	number := 0
 	for _, round := range s.Rounds {
@@ -70,11 +71,7 @@ func (s Schedule) String() string {
 func NewSchedule(seed uint64) Schedule {
 	const stream = 17 // arbitrary, but changing it changes the schedule for every seed
 	random := rand.New(rand.NewPCG(seed, stream))
-	s := Schedule{
-		Name:        fmt.Sprintf("seed-%d", seed),
-		Members:     pick(random, 3, 3, 3, 5),
-		Remediators: pick(random, 1, 1, 2),
-	}
+	s := Schedule{Name: fmt.Sprintf("seed-%d", seed), Members: pick(random, 3, 3, 3, 5)}
 
 	order := []string{pick(random, history, oldEvents, quotaLow), pick(random, fullOfHistory, fullOfEvents)}
 
@@ -96,6 +93,9 @@ func NewSchedule(seed uint64) Schedule {
 		}
 
 		round := Round{Problem: problem, Faults: []Fault{newFault(etcdFaults)}}
+		if slices.Contains(problems[problem].steps, remediate.StepDefrag) && random.IntN(5) == 0 {
+			round.Faults[0] = deathInDefrag(problem)
+		}
 		if pick(random, false, true) {
 			round.Faults = append(round.Faults, newFault(remediatorFaults))
 		}
@@ -103,6 +103,17 @@ func NewSchedule(seed uint64) Schedule {
 	}
 
 	return s
+}
+
+// deathInDefrag returns the fault that kills the member that is being defragmented. The member stays down for
+// longer than the remediator waits before it tries again.
+func deathInDefrag(problem string) Fault {
+	f := Fault{Kind: memberIsKilled, Step: remediate.StepDefrag, Duration: 15 * time.Second}
+	if problems[problem].outage {
+		f.Duration = 25 * time.Second
+	}
+
+	return f
 }
 
 // pick returns a random choice. Repeat a choice to make it more likely.

@@ -3,9 +3,7 @@
 package campaign
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -16,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/etcdops/etcdops/remediate/webhook"
 	"github.com/etcdops/etcdops/test/pki"
 	"github.com/etcdops/etcdops/test/stack"
 )
@@ -27,51 +25,24 @@ import (
 const (
 	compactKeep = 5 * time.Second // also how long watchers have to catch up under NOSPACE
 	olderThan   = 6 * time.Second
-	minKeys     = 100
 )
 
-// configuration shortens the maintenance timers. Recovery from NOSPACE uses the default timers.
+// configuration shortens the maintenance timers. Recovery from NOSPACE uses the default timers. max_pause
+// is long because the proxies and the faults delay defragmentations.
 const configuration = `
 clusters:
   - name: lab
     endpoints: [%s]
     data_dirs: {%s}
-    backups: [{name: local, path: %q}]
 remediation:
   state_dir: %q
-  election: {enabled: true}
-  policies:
-    - name: history
-      action: compact
-      matchers: ['alertname="EtcdCompactionStalled"']
-      compact: {keep: 5s}
-      <<: &fast {clusters: [lab], stable_for: 1s, cooldown: 2s, max_runs_per_day: 1000}
-    - name: fragmented
-      action: defrag
-      matchers: ['alertname="EtcdFragmented"']
-      defrag: {min_reclaimable: 1MiB, min_fragmentation: 0.2, settle: 0s, move_leader: true}
-      <<: *fast
-    - name: flood
-      action: prune_events
-      matchers: ['alertname="EtcdKeysFlood"']
-      require_snapshot: 10m
-      prune_events: {older_than: 6s, min_keys: 100, min_quota_share: 0.5}
-      <<: *fast
-    - name: low
-      action: recover_space
-      matchers: ['alertname="EtcdQuotaLow"']
-      require_snapshot: 10m
-      min_quota_used: 0.4
-      compact: {keep: 5s}
-      defrag: {min_reclaimable: 1MiB, min_fragmentation: 0.2, settle: 0s}
-      prune_events: {older_than: 6s}
-      <<: *fast
-    - name: full
-      action: recover_space
-      clusters: [lab]
-      matchers: ['alertname="EtcdAlarmNoSpace"']
-      require_snapshot: 10m
-      prune_events: {prefix: /registry/events/}
+  stable_for: 1s
+  actions:
+    rescue: {}
+    recover_space: {prune_events: true}
+    prune_events: {cooldown: 2s, older_than: 6s}
+    compact: {cooldown: 2s, keep: 5s}
+    defrag: {cooldown: 2s, settle: 0s, max_pause: %ds}
 `
 
 // server is one `etcd_remediator serve` process.
@@ -82,7 +53,7 @@ type server struct {
 	address      string
 	proxies      map[string]string // URLs by member name
 	disconnected atomic.Bool       // set while the proxies drop this server's connections to etcd
-	paused       sync.Mutex        // held by the fault that pauses this server
+	changes      atomic.Int64      // number of times that a fault changed the configuration
 
 	mu      sync.Mutex
 	program *stack.Program // nil while the process is not running
@@ -128,65 +99,89 @@ func (s *server) kill() (err error) {
 	return errors.Join(err, os.WriteFile(s.stateDir+".log", []byte(s.log), 0o600))
 }
 
-// send sends JSON to the API and, unless result is nil, decodes the response into result.
-func (s *server) send(ctx context.Context, method, path string, body, result any) error {
-	encoded, err := json.Marshal(body)
-	if err != nil {
-		return err
+// command runs `etcd_remediator pause` or `etcd_remediator resume` for this server.
+func (s *server) command(ctx context.Context, name string) error {
+	status, _, stderr, err := stack.RunProgram(ctx, s.binary, name, "--config.file="+s.stateDir+".yml")
+	if status > 0 {
+		return fmt.Errorf("%s exited with status %d: %s", name, status, stderr)
 	}
 
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+s.address+path, bytes.NewReader(encoded))
-	if err != nil {
-		return err
-	}
-	request.Header.Set("Content-Type", "application/json")
+	return err
+}
 
-	response, err := http.DefaultClient.Do(request)
+// isSet reports whether any series of a gauge is above zero.
+func (s *server) isSet(ctx context.Context, gauge string) (bool, error) {
+	response, err := s.send(ctx, http.MethodGet, "/metrics", "")
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer response.Body.Close()
 
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s %s: %s", method, path, response.Status)
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(response.Body)
+	if err != nil {
+		return false, err
 	}
-	if result == nil {
-		return nil
+	if families[gauge] == nil {
+		return false, fmt.Errorf("remediator %d does not export %s", s.number, gauge)
 	}
 
-	return json.NewDecoder(response.Body).Decode(result)
-}
-
-// notify sends one notification that contains every alert in every given state.
-func (s *server) notify(ctx context.Context, alerts []string, states ...string) error {
-	message := webhook.Message{Version: "4"}
-	for _, name := range alerts {
-		for _, state := range states {
-			labels := model.LabelSet{model.AlertNameLabel: model.LabelValue(name)}
-			message.Alerts = append(message.Alerts, webhook.Alert{Status: state, Labels: labels})
+	for _, series := range families[gauge].GetMetric() {
+		if series.GetGauge().GetValue() > 0 {
+			return true, nil
 		}
 	}
 
-	return s.send(ctx, http.MethodPost, "/api/v1/alerts", message, nil)
+	return false, nil
 }
 
-// fire reports a problem until stop is closed. An outage is reported only once, so the remediator has
-// to retry on its own. Other alerts flap, which bypasses the minutes of backoff between attempts.
-func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
+// notify sends one notification in which all alerts have the given status.
+func (s *server) notify(ctx context.Context, names []string, status string) error {
+	const alert = `{"status":%q,"labels":{"alertname":%q,"cluster":"lab","severity":"critical","group":"events"}}`
+
+	var alerts []string
+	for _, name := range names {
+		alerts = append(alerts, fmt.Sprintf(alert, status, name))
+	}
+
+	response, err := s.send(ctx, http.MethodPost, "/api/v1/alerts", `{"version":"4","alerts":[`+strings.Join(alerts, ",")+`]}`)
+	if err != nil {
+		return err
+	}
+
+	return response.Body.Close()
+}
+
+// send sends a request and returns an error unless the status is 200.
+func (s *server) send(ctx context.Context, method, path, body string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+s.address+path, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+
+	response, err := http.DefaultClient.Do(request)
+	if err == nil && response.StatusCode != http.StatusOK {
+		return nil, errors.Join(fmt.Errorf("%s %s: %s", method, path, response.Status), response.Body.Close())
+	}
+
+	return response, err
+}
+
+// fire sends alerts until stop is closed, and then resolves them. The alerts flap, which bypasses the minutes
+// of backoff between attempts at maintenance.
+func (s *server) fire(ctx context.Context, firing func() []string, stop <-chan struct{}) {
 	for {
-		err := s.notify(ctx, p.alerts, webhook.Resolved, webhook.Firing)
-		if err == nil && p.outage {
-			return
-		}
-
-		// Two runs that fail because of faults open the circuit breaker, so close it as an operator would.
-		if !p.outage && s.paused.TryLock() {
-			_ = s.send(ctx, http.MethodPost, "/-/resume", nil, nil) // the process may have been killed
-			s.paused.Unlock()
-		}
+		alerts := firing()
+		_ = s.notify(ctx, alerts, "firing") // the process may have been killed
 
 		select {
 		case <-time.After(3 * time.Second):
+		case <-stop:
+		}
+		_ = s.notify(ctx, alerts, "resolved")
+
+		select {
+		case <-time.After(time.Second):
 		case <-stop:
 			return
 		}
@@ -195,6 +190,9 @@ func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
 
 // configure gives every remediator a proxy for each current member and reloads the remediators that are running.
 func (r *run) configure(ctx context.Context) error {
+	r.configuring.Lock()
+	defer r.configuring.Unlock()
+
 	for _, s := range r.servers {
 		var endpoints, dataDirs []string
 		for _, m := range r.lab.Members() {
@@ -212,7 +210,7 @@ func (r *run) configure(ctx context.Context) error {
 		}
 
 		text := fmt.Appendf(nil, configuration,
-			strings.Join(endpoints, ", "), strings.Join(dataDirs, ", "), r.path("backups"), s.stateDir)
+			strings.Join(endpoints, ", "), strings.Join(dataDirs, ", "), s.stateDir, 60+s.changes.Load())
 		if err := errors.Join(pki.WriteFile(s.stateDir+".yml", text, 0o600), s.signal(syscall.SIGHUP)); err != nil {
 			return err
 		}
