@@ -35,6 +35,7 @@ type Cluster struct {
 	lastMember       map[string]uint64         // ID of the member that last responded, by endpoint URL
 	lastFailure      map[string]Reason         // by endpoint URL; empty if the endpoint was up
 	wasStalled       map[string]bool           // EndpointState.Stalled, by endpoint URL
+	readFailed       map[string]bool           // up, but without a linearizable read, by endpoint URL
 	errorCounts      map[RPCErrorKey]uint64    // unexpected failures since startup
 	peerCertificates map[string]*cached[chain] // by peer URL
 	compaction       compaction
@@ -52,6 +53,7 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 		lastMember:       map[string]uint64{},
 		lastFailure:      map[string]Reason{},
 		wasStalled:       map[string]bool{},
+		readFailed:       map[string]bool{},
 		errorCounts:      map[RPCErrorKey]uint64{},
 		peerCertificates: map[string]*cached[chain]{},
 	}

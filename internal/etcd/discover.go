@@ -82,6 +82,7 @@ func (c *Cluster) removeEndpoint(endpoint string) {
 	delete(c.lastMember, endpoint)
 	delete(c.lastFailure, endpoint)
 	delete(c.wasStalled, endpoint)
+	delete(c.readFailed, endpoint)
 }
 
 // logRefused logs why an advertised URL is not used. Each URL is logged only once, up to a total of

@@ -24,9 +24,9 @@ const (
 	WithCompactRevision
 	// WithProcessInfo reads each member's /metrics and clock, and refreshes the quota.
 	WithProcessInfo
-	// FailFast waits only briefly for endpoints that were down in the last observation, and for the linearizable
-	// read of a member that has no leader. Do not set it on every call, or a slow endpoint will never be
-	// reported as up again.
+	// FailFast waits only briefly for endpoints that were down in the last observation, and for linearizable reads
+	// that failed in it, as those of a member that is cut off do. Do not set it on every call, or a slow endpoint
+	// will never be reported as up again.
 	FailFast
 )
 
@@ -86,10 +86,13 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 			isDefragmenting: sync.OnceValue(func() bool { return client.isDefragmenting(defragCtx) }),
 		}
 
-		if observers[i].failFast {
-			observers[i].start(failFastCtx, &group)
-		} else {
-			observers[i].start(firstRoundCtx, &group)
+		switch {
+		case observers[i].failFast:
+			observers[i].start(failFastCtx, failFastCtx, &group)
+		case options&FailFast != 0 && c.hasFailedRead(o.Endpoints[i].URL):
+			observers[i].start(firstRoundCtx, failFastCtx, &group)
+		default:
+			observers[i].start(firstRoundCtx, firstRoundCtx, &group)
 		}
 	}
 	group.Wait()
@@ -138,6 +141,14 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	return failure != "" && !wasBusy
 }
 
+// hasFailedRead reports whether an endpoint was up but failed its linearizable read in the last observation.
+func (c *Cluster) hasFailedRead(endpoint string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return c.readFailed[endpoint]
+}
+
 // deriveMembers records which member serves each endpoint and then calls o.DeriveMembers.
 func (c *Cluster) deriveMembers(o *Observation) {
 	c.mu.Lock()
@@ -162,8 +173,9 @@ type endpointObserver struct {
 	isDefragmenting func() bool
 }
 
-// start sends the first round of requests concurrently. The caller waits for them with group.
-func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
+// start sends the first round of requests concurrently. The caller waits for them with group. readCtx applies
+// to the linearizable read, and ctx to all others.
+func (o *endpointObserver) start(ctx, readCtx context.Context, group *sync.WaitGroup) {
 	c := o.client
 	e := o.result
 	wasConnected := c.isConnected()
@@ -176,18 +188,8 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	})
 	group.Go(readProcess)
 
-	readCtx, cancelRead := context.WithCancel(ctx)
-	group.Go(func() {
-		defer cancelRead()
-		e.ReadTook, e.ReadErr = c.probe(readCtx, linearizableRead)
-	})
-
 	group.Go(func() {
 		o.readStatus(ctx, wasConnected)
-
-		if o.options&FailFast != 0 && e.Up() && e.Status.Leader == 0 {
-			time.AfterFunc(failFastTimeout, cancelRead)
-		}
 
 		if e.Up() && e.Status.DBQuota == 0 { // before 3.6, Status does not include the quota
 			group.Go(func() {
@@ -205,6 +207,7 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	})
 
 	group.Go(func() { e.MemberList, e.MemberListErr = c.MemberList(ctx) })
+	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(readCtx, linearizableRead) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, serializableRead) })
 }
 
@@ -385,6 +388,7 @@ func (c *Cluster) recordFailures(o *Observation) {
 		}
 
 		c.wasStalled[e.URL] = e.Stalled
+		c.readFailed[e.URL] = e.Up() && e.ReadErr != nil
 		if c.lastFailure[e.URL] == e.FailureReason {
 			continue
 		}
