@@ -4,176 +4,153 @@ package remediator
 
 import (
 	"fmt"
-	"net/http"
-	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestDefrag checks that nothing runs right after a leader change. Once the cluster is stable, an alert
-// defragments the followers first and the leader last. The learner is skipped.
+// TestDefrag checks that an alert defragments the followers first, and the leader last, after it has transferred its
+// leadership. The learner is skipped.
 func TestDefrag(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{})
+	voters := slices.SortedFunc(slices.Values(c.Members()), byID)
 	learner, err := c.AddLearner(t.Context())
 	must(t, err)
-	changes := strings.NewReplacer("stable_for: 1ms", "stable_for: 3s", "settle: 0s", "settle: 0s, move_leader: true")
-	c.configure(nil, changes.Replace(defragPolicy))
+	c.configure(nil, defragAction)
 	c.fragment()
 
-	id, _, err := c.AddUnstarted(t.Context())
-	must(t, err)
-	c.expectRefusal("members", fmt.Sprintf("member %x was added but has never started", id), "defrag")
-	_, err = c.client().MemberRemove(t.Context(), id)
-	must(t, err)
-
-	newLeader := c.follower()
+	// Going by IDs alone, this leader would be first.
+	must(t, c.MoveLeader(t.Context(), slices.Index(c.Members(), voters[0])))
 	s := c.startEnforcing()
-	stable := func() error { return c.plan("defrag") }
-	await(t, "the cluster is stable", stable)
+	s.fire(fragmentedAlert)
+	s.awaitRuns(1, "defrag", remediate.Succeeded)
 
-	await(t, "leadership is transferred", func() error { // the client tries the members in turn
-		_, err := c.client().MoveLeader(t.Context(), newLeader.ID())
-		return err
-	})
-	s.awaitLog("the leader changed from")
-	c.expectRefusal("stable", "the leader changed from", "defrag", "--stable-for=1h")
-	await(t, "the cluster is stable again", stable)
-
-	before := c.sizes()
-	s.fire("EtcdFragmented")
-	run := s.retryUntil(remediate.Succeeded)
-
-	members := defragmentedMembers(run)
-	if len(members) != 3 || members[2] != newLeader.Name() || slices.Contains(members, learner.Name()) {
-		t.Fatalf("defragmented %v, want the three voters with %s last", members, newLeader.Name())
+	want := fmt.Sprintf("defrag %s, defrag %s, move_leader %s, defrag %[3]s", voters[1].Name(), voters[2].Name(), voters[0].Name())
+	if got := strings.Join(s.steps(), ", "); got != want {
+		t.Fatalf("%sthe steps were %s, want %s", violation, got, want)
 	}
-	if got := run.Steps[2].Action; got != remediate.StepMoveLeader {
-		t.Errorf("the step before the leader's defragmentation is %s, want %s", got, remediate.StepMoveLeader)
+	c.expectDefrags(1, voters...)
+	c.expectDefrags(0, learner)
+
+	if reclaimed := s.metric("reclaimed_bytes_total"); reclaimed < 3*7<<20 {
+		t.Errorf("%v bytes were reclaimed, want about 8 MiB per voter", reclaimed)
 	}
-
-	for i, size := range c.sizes() {
-		isVoter := i < 3
-		if shrunk := size < before[i]/2; shrunk != isVoter {
-			t.Errorf("m%d went from %d to %d bytes", i, before[i], size)
-		}
-	}
-}
-
-// TestMixedVersions checks that nothing is defragmented during an upgrade.
-func TestMixedVersions(t *testing.T) {
-	t.Parallel()
-	members := map[int]lab.MemberOptions{1: {Version: "3.5.35"}}
-	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, Member: members}, defragPolicy)
-	c.fragment()
-	c.expectRefusal("version", "finish the upgrade", "defrag")
-}
-
-// TestFullDisk checks that a run is refused before its first step if any member's disk is full,
-// even if that member would be defragmented last.
-func TestFullDisk(t *testing.T) {
-	t.Parallel()
-	policy := strings.Replace(defragPolicy, "accept_unknown_disk: true", "accept_unknown_disk: false", 1) +
-		", require_queries: ['node_filesystem_avail_bytes > 3e9']"
-	c := start(t, lab.Options{TLS: lab.Plain}, policy)
-	c.fragment()
-
-	leader := c.leader()
-	last := c.Member(leader)
-
-	// Prometheus reports free space for the followers only.
-	url := startFakePrometheus(t, c.Member((leader+1)%3).Name(), c.Member((leader+2)%3).Name())
-	c.addSetting("prometheus: {url: '" + url + "'}")
-	c.expectRefusal("disk", "returns no positive value for "+last.Name(), "defrag")
-
-	// /proc is a file system without free space.
-	edit(t, c.file, "    backups:", fmt.Sprintf("    data_dirs: {%q: /proc}\n    backups:", last.ClientURL()))
-	c.expectRefusal("disk", last.Name()+" has 0 B free in /proc", "defrag")
-}
-
-// startFakePrometheus starts a fake Prometheus that answers every query by reporting 1 TB of free disk
-// space for each of the given members.
-func startFakePrometheus(t *testing.T, members ...string) (url string) {
-	t.Helper()
-	var series []string
-	for _, name := range members {
-		labels := `{"__name__":"node_filesystem_avail_bytes","instance":"` + name + `:9100"}`
-		series = append(series, `{"metric":`+labels+`,"value":[1,"1e12"]}`)
-	}
-
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"vector","result":[%s]}}`, strings.Join(series, ","))
-	}))
-	t.Cleanup(server.Close)
-	return server.URL
+	expectContains(t, s.awaitPage("succeeded"), "EtcdFragmented", "defragment "+voters[0].Name())
 }
 
 // TestOneURL checks that each member is defragmented exactly once when all members are behind one load balancer.
 func TestOneURL(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain})
-	c.fragment()
-	url, _ := startLoadBalancer(t, c.Endpoints()...)
-	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", defragPolicy)
+	c := startFragmented(t, 3)
+	url := startLoadBalancer(t, func(n int) *lab.Member { return c.Member(n % 3) })
+	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", defragAction)
 
-	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {
-		t.Errorf("defragmented %v, want three members", members)
-	}
-	for _, m := range c.Members() {
-		if n := c.countLogged(logDefragStarted, m); n != 1 {
-			t.Errorf("%s was defragmented %d times", m.Name(), n)
-		}
-	}
+	c.expectSuccess("defrag")
+	c.expectDefrags(1, c.Members()...)
+}
+
+// TestOtherMemberResponds checks that the leader is not defragmented when new connections to a follower's URL reach it.
+func TestOtherMemberResponds(t *testing.T) {
+	t.Parallel()
+	c := startFragmented(t, 2)
+	var target atomic.Pointer[lab.Member]
+	target.Store(c.follower())
+	edit(t, c.file, c.follower().ClientURL(), startLoadBalancer(t, func(int) *lab.Member { return target.Load() }))
+
+	s := c.startEnforcing()
+	s.awaitMetric("leader", 1)
+	target.Store(c.Member(c.leader()))
+
+	s.fire(fragmentedAlert)
+	awaitTrue(t, "the run has ended", func() bool { return s.metric("runs_total") > 0 })
+	c.expectDefrags(0, c.Members()...)
+	s.expectMetric("blocked", 1, "check=plan")
 }
 
 // TestSockets checks that all steps work over Unix sockets.
 func TestSockets(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Socket: true})
+	c := start(t, lab.Options{Members: 2, Socket: true}, defragAction)
 	c.fragment()
-
-	var sockets []string
 	for _, m := range c.Members() {
-		sockets = append(sockets, m.SocketURL())
+		edit(t, c.file, m.ClientURL(), "'"+m.SocketURL()+"'")
 	}
 
-	tls := fmt.Sprintf("{ca_file: %q, cert_file: %q, key_file: %q}", c.CAFile(), c.ClientCert(), c.ClientKey())
-	endpoints := "['" + strings.Join(sockets, "', '") + "']"
-	c.file = writeConfig(t, "clusters:\n  - {name: lab, tls: "+tls+", endpoints: "+endpoints+"}\n", defragPolicy)
-
-	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {
-		t.Errorf("defragmented %v, want three members", members)
-	}
+	c.expectSuccess("defrag")
+	c.expectDefrags(1, c.Members()...)
 }
 
-// TestDefragThresholds checks that a member is skipped unless it meets both thresholds.
+// TestDefragThresholds checks that a member is skipped unless it meets both thresholds. Both are lower for a
+// database that is large compared with its quota.
 func TestDefragThresholds(t *testing.T) {
 	t.Parallel()
-	c := startFragmented(t, "1MiB", "1GiB, min_fragmentation: 1")
+	c := startFragmented(t, 1)
+	edit(t, c.file, "1MiB", "100MiB, min_fragmentation: 1")
 
-	for _, lowered := range []string{"--min-reclaimable=1MiB", "--min-fragmentation=0.5"} {
-		if _, run := c.run("run", "defrag", "--yes", lowered); run.Outcome != remediate.NothingToDo {
-			t.Errorf("with only %s: %s: %s", lowered, run.Outcome, run.Reason)
-		}
-	}
+	c.expectOutcome(remediate.NothingToDo, "defrag", "--min-reclaimable=1MiB")
+	c.expectOutcome(remediate.NothingToDo, "defrag", "--min-fragmentation=0.5")
 	c.expectSuccess("defrag", "--min-reclaimable=1MiB", "--min-fragmentation=0.5")
+
+	c.fragment()
+	c.restartWithQuota(c.status().DbSize * 3 / 2)
+	c.expectSuccess("defrag")
 }
 
 // TestDefragStopsAtFailure checks that the leader is not defragmented after a follower has failed.
 func TestDefragStopsAtFailure(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Members: 2, TLS: lab.Plain}, defragPolicy)
-	c.fragment()
-
-	follower := c.Member(1 - c.leader())
-	proxy := startStallingProxy(t, follower, "/Defragment")
-	proxy.reject.Store(true)
-	edit(t, c.file, follower.ClientURL(), proxy.url)
+	c := startFragmented(t, 2)
+	c.interpose(c.follower(), "/Defragment").reject.Store(true)
 
 	defer c.expectNoChange()()
-	c.expectFailure("defrag")
+	c.expectOutcome(remediate.Failed, "defrag")
+}
+
+// TestDeathInMaintenance checks that the server pauses the cluster after a single death in a routine
+// defragmentation, even though the member comes back.
+func TestDeathInMaintenance(t *testing.T) {
+	t.Parallel()
+	c := startFragmented(t, 3)
+	victim := c.follower()
+	c.stallDefrag(victim)
+
+	s := c.startEnforcing()
+	s.fire(fragmentedAlert)
+	c.awaitDefrag(victim, 1)
+	must(t, victim.Kill())
+	s.awaitRuns(1, "defrag", remediate.Failed)
+	s.expectPausedItself()
+
+	must(t, victim.Restart(t.Context()), c.WaitReady(t.Context()), s.Process.Stop(deadline))
+	s = c.startEnforcing()
+	s.fire(fragmentedAlert)
+	s.expectBlocked("defrag", "paused", 0)
+
+	s.command("resume", "--cluster=lab")
+	s.awaitRuns(1, "defrag", remediate.Succeeded)
+}
+
+// TestManualRunsShareLock checks that a manual run waits for another one but not for an idle server, and that an
+// interrupt ends a run between two members.
+func TestManualRunsShareLock(t *testing.T) {
+	t.Parallel()
+	c := startFragmented(t, 2)
+	c.startEnforcing().awaitMetric("leader", 1)
+
+	first := c.startRun("defrag", "--settle=10m")
+	first.awaitOutput("for the cluster to settle")
+	second := c.expectWait("another process", "defrag")
+
+	must(t, first.Process.Signal(os.Interrupt))
+	if report := first.expect(remediate.Failed); len(report.Steps) != 1 {
+		t.Errorf("the steps of the interrupted run: %+v, want one", report.Steps)
+	}
+	second.expect(remediate.Succeeded)
+	c.expectDefrags(1, c.Members()...)
 }

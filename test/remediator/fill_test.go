@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +24,50 @@ import (
 
 // reportsPrefix is the key prefix of a custom resource, which the remediator must never delete.
 const reportsPrefix = "/registry/example.com/reports/"
+
+// fragment leaves 8 MiB of unused space in each database.
+func (c *cluster) fragment() {
+	c.t.Helper()
+	const unusedBytes, valueBytes = 8 << 20, 256 << 10
+	for i := range unusedBytes / valueBytes {
+		c.put(fmt.Sprintf("fill/%d", i), strings.Repeat("x", valueBytes))
+	}
+
+	deleted, err := c.client().Delete(c.t.Context(), "fill/", clientv3.WithPrefix())
+	must(c.t, err)
+	_, err = c.client().Compact(c.t.Context(), deleted.Header.Revision, clientv3.WithCompactPhysical())
+	must(c.t, err)
+
+	await(c.t, "all members have freed the space", func() error {
+		c.put("after", "1") // a member does not update its size in use until the next write
+		for _, url := range c.Endpoints() {
+			if s, err := c.client().Status(c.t.Context(), url); err != nil || s.DbSizeInUse > s.DbSize/4 {
+				return fmt.Errorf("%s: %+v, %w", url, s, err)
+			}
+		}
+		return nil
+	})
+}
+
+// writeOldEvents writes n events whose timestamps are two hours old and returns their keys.
+func (c *cluster) writeOldEvents(n int, reason string) (keys []string) {
+	c.t.Helper()
+	for i := range n {
+		e := kubernetes.Event{
+			Namespace:     fmt.Sprintf("team-%d", i%7),
+			Name:          fmt.Sprintf("web-%d", i),
+			Reason:        reason,
+			Component:     "kubelet",
+			LastTimestamp: time.Now().Add(-2 * time.Hour),
+		}
+		value, err := kubernetestest.Event(e)
+		must(c.t, err)
+
+		keys = append(keys, eventsPrefix+e.Namespace+"/"+e.Name)
+		c.put(keys[i], string(value))
+	}
+	return keys
+}
 
 // fill commits transactions until the database is full and then waits for the members to be ready.
 func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
@@ -133,26 +178,20 @@ func (c *cluster) raiseAlarm(alarm pb.AlarmType) {
 	must(c.t, err)
 }
 
-// awaitRecovery waits until the alarm is gone and then checks that a write is accepted.
+// awaitRecovery waits until the alarm is gone and a write is accepted.
 func (c *cluster) awaitRecovery() {
 	c.t.Helper()
-	awaitTrue(c.t, "the alarm is disarmed", func() bool { return len(c.status().Errors) == 0 })
-	c.put("recovered", "yes")
-}
+	m := c.Member(slices.IndexFunc(c.Members(), (*lab.Member).Serves))
 
-// count returns the number of keys under a prefix.
-func (c *cluster) count(prefix string) int64 {
-	c.t.Helper()
-	got, err := c.client().Get(c.t.Context(), prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
-	must(c.t, err)
-	return got.Count
-}
+	retry(c.t, "the alarm is disarmed", func(ctx context.Context) error {
+		status, err := c.client().Status(ctx, m.ClientURL())
+		if err != nil || len(status.Errors) > 0 {
+			return fmt.Errorf("%v, %w", status, err)
+		}
 
-func (c *cluster) expectCount(prefix string, want int64) {
-	c.t.Helper()
-	if got := c.count(prefix); got != want {
-		c.t.Errorf("%d keys under %s, want %d", got, prefix, want)
-	}
+		_, err = c.client().Put(ctx, "recovered", "yes")
+		return err
+	})
 }
 
 // expectPrunedToTarget checks that events were deleted down to about 80% of the quota.
@@ -176,7 +215,7 @@ func (c *cluster) raiseQuota() { c.restartWithQuota(16 * quota) }
 // dial connects to one member without TLS. A stream that is not read blocks its sender after 64 KiB.
 func (c *cluster) dial(m *lab.Member) *grpc.ClientConn {
 	c.t.Helper()
-	conn, err := grpc.NewClient(strings.TrimPrefix(m.ClientURL(), "http://"),
+	conn, err := grpc.NewClient(address(m),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10))
 	must(c.t, err)
 	c.t.Cleanup(func() { conn.Close() })
@@ -196,8 +235,8 @@ func (c *cluster) stallDefrag(m *lab.Member) (release func()) {
 	return release
 }
 
-// awaitDefrag waits until a member has begun to copy its database.
-func (c *cluster) awaitDefrag(m *lab.Member) {
+// awaitDefrag waits until a member has begun to copy its database for the nth time.
+func (c *cluster) awaitDefrag(m *lab.Member, n int) {
 	c.t.Helper()
-	awaitTrue(c.t, m.Name()+" is being defragmented", func() bool { return c.countLogged("defragmenting", m) > 0 })
+	awaitTrue(c.t, m.Name()+" is being defragmented", func() bool { return c.countLogged("defragmenting", m) >= n })
 }

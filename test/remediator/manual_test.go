@@ -3,48 +3,17 @@
 package remediator
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
+	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// commandWithoutConfig returns a command that has only the given environment variables. The test fails if the
-// command leaves a file in its working directory, which is also its home directory.
-func commandWithoutConfig(t *testing.T, env []string, args ...string) *exec.Cmd {
-	t.Helper()
-	binary, err := filepath.Abs(*program)
-	must(t, err)
-
-	ctx, cancel := context.WithTimeout(t.Context(), deadline)
-	cmd := exec.CommandContext(ctx, binary, args...)
-	cmd.Dir = t.TempDir()
-	cmd.Env = append([]string{"HOME=" + cmd.Dir, "TMPDIR=" + cmd.Dir}, env...)
-
-	t.Cleanup(func() {
-		cancel()
-		if files, _ := os.ReadDir(cmd.Dir); len(files) > 0 {
-			t.Errorf("%q left %v", args, files)
-		}
-	})
-	return cmd
-}
-
-// expectExit runs a command, checks its exit status, and returns its combined output.
-func expectExit(t *testing.T, want int, cmd *exec.Cmd) string {
-	t.Helper()
-	output, err := cmd.CombinedOutput()
-	if got := cmd.ProcessState.ExitCode(); got != want {
-		t.Fatalf("%q: exit %d, want %d: %v\n%s", cmd.Args, got, want, err, output)
-	}
-	return string(output)
-}
-
-// TestRecoveryWithoutFile checks that etcdctl's environment variables are enough for a recovery, that
-// --yes accepts no risks, and that events are deleted only with --prune-events.
+// TestRecoveryWithoutFile checks that etcdctl's environment variables are enough for a recovery, and that events are
+// deleted only with --prune-events.
 func TestRecoveryWithoutFile(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 1, QuotaBytes: quota})
@@ -62,41 +31,76 @@ func TestRecoveryWithoutFile(t *testing.T) {
 	}
 
 	check := c.expectNoChange()
-	expectContains(t, expectExit(t, exitUsage, run()), "use --yes")
-	expectContains(t, expectExit(t, exitRefused, run("--yes")), c.Endpoints()[0],
-		"ETCDCTL_", "at a terminal", "--accept-unknown-disk")
-	expectContains(t, expectExit(t, exitRefused, run("--yes", "--etcd.server-name=other")), "cannot connect", "--etcd.ca-file")
-	expectContains(t, expectExit(t, exitRefused, run("--yes", "--etcd.endpoints=https://127.0.0.1:1")),
-		"no endpoint is responding", "another control plane node")
+	expectContains(t, expectExit(t, exitUsage, run()), "--yes")
+	expectContains(t, expectExit(t, exitRefused, run("--yes", "--etcd.server-name=other")), "--etcd.ca-file")
+	expectContains(t, expectExit(t, exitRefused, run("--yes", "--etcd.endpoints=https://127.0.0.1:1")), "--etcd.endpoints")
 	check()
 
-	expectContains(t, expectExit(t, exitFailed, run("--yes", "--accept-unknown-disk")),
-		"etcd_remediator run recover_space --prune-events")
+	output := expectExit(t, exitFailed, run(append(c.endpointFlags(), "--yes")...))
 	c.expectCount(eventsPrefix, written)
 
-	expectExit(t, exitOK, run("--yes", "--accept-unknown-disk", "--prune-events"))
+	paste(t, exitOK, output, "--prune-events", "--yes") // in a shell without the variables
 	c.awaitRecovery()
 	c.expectPrunedToTarget()
+	expectContains(t, expectExit(t, exitOK, run("--yes")), "nothing_to_do")
 }
 
-// TestMaintenanceWithoutFile checks that flags take precedence over environment variables, that all members
-// are discovered from one endpoint, and that a manual run does not need ten minutes of stability.
+// TestMaintenanceWithoutFile runs the command of a cron job twice. Flags take precedence over environment variables,
+// all members are discovered from one endpoint, and having nothing to do is no error.
 func TestMaintenanceWithoutFile(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain})
+	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota})
 	c.fragment()
 	env := []string{"ETCDCTL_ENDPOINTS=http://127.0.0.1:1"}
 	endpoint := "--etcd.endpoints=" + c.Endpoints()[0]
 
-	expectExit(t, exitOK,
-		commandWithoutConfig(t, env, "run", "defrag", endpoint, "--yes", "--accept-unknown-disk", "--min-reclaimable=1MiB"))
-	if count := c.countLogged(logDefragStarted, c.Members()...); count != 3 {
-		t.Errorf("%d defragmentations, want 3", count)
-	}
-	c.expectCount(electionPrefix, 0)
+	expectExit(t, exitOK, commandWithoutConfig(t, env, "run", "defrag", "--yes", endpoint, "--settle=0s", "--max-pause=5m"))
+	expectContains(t, expectExit(t, exitOK, commandWithoutConfig(t, env, "run", "defrag", "--yes", endpoint)), "nothing_to_do")
+	c.expectDefrags(1, c.Members()...)
+	c.expectCount(remediatorPrefix, 0)
 
 	expectExit(t, exitOK, commandWithoutConfig(t, env, "run", "snapshot", endpoint, "--yes", "--backup.path="+filepath.Dir(c.file)))
 	if files := c.snapshots(); len(files) != 1 {
 		t.Errorf("snapshots: %q, want one", files)
 	}
+}
+
+// TestSuggestedCommands follows the suggestions from a refused defragmentation to the end of the outage. They have to
+// name the right one of two clusters, and quote the file's name. Although the file allows deleting events, a manual
+// recovery does so only with --prune-events.
+func TestSuggestedCommands(t *testing.T) {
+	t.Parallel()
+	c := startSingle(t, recoverAndPruneAction)
+	c.fillWithEvents("/registry/", 10)
+	written := c.count(eventsPrefix)
+
+	edit(t, c.file, "clusters:\n", "clusters:\n  - {name: other, endpoints: [http://127.0.0.1:1]}\n")
+	renamed := filepath.Join(filepath.Dir(c.file), "it's a $file.yml")
+	must(t, os.Rename(c.file, renamed))
+	c.file = renamed
+
+	reason := c.expectRefusal("nospace", "defrag", "--cluster=lab", "--settle=1s")
+	output := paste(t, exitFailed, reason, "run recover_space", "--yes")
+	c.expectCount(eventsPrefix, written)
+
+	paste(t, exitOK, output, "--prune-events", "--yes")
+	c.awaitRecovery()
+}
+
+// TestSnapshotStore checks that a snapshot is written only where its store will find it, and that it can be restored.
+func TestSnapshotStore(t *testing.T) {
+	t.Parallel()
+	c := startFlooded(t, lab.Options{Members: 1})
+	c.expectRefusal("store", "snapshot", "--backup.path=/dev/null/below")
+
+	edit(t, c.file, "name: local,", "name: local, pattern: '*.snapshot',")
+	c.expectRefusal("store", "snapshot")
+
+	edit(t, c.file, "*.snapshot", "./*.db") // matches only the files at the top level, where snapshots are written
+	file := c.expectSuccess("snapshot").Steps[0].File
+	c.expectSuccess("prune_events")
+	c.expectOutcome(remediate.NothingToDo, "disarm")
+
+	must(t, c.Restore(t.Context(), file))
+	c.expectCount(eventsPrefix, 20)
 }

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/etcdops/etcdops/remediate"
@@ -31,82 +29,35 @@ func TestOnControlPlaneNode(t *testing.T) {
 
 	clusters := fmt.Sprintf(
 		"clusters: [{name: lab, kubeadm_manifest: %q, discover: true, exporter_per_member: true}]\n", manifest)
-	c.file = writeConfig(t, clusters, defragPolicy, rescuePolicy)
-	enableElection(t, c.file)
-	state := filepath.Join(filepath.Dir(c.file), "state")
-	edit(t, c.file, state, "state") // relative to the configuration file
-	must(t, os.Mkdir(state, 0o700), os.Chmod(state, 0o755))
-
-	host, err := os.Hostname()
-	must(t, err)
-
-	// expectLine runs a command, which must print a single line that contains want and names this host.
-	expectLine := func(name string, wantStatus int, want string) {
-		t.Helper()
-		status, stdout, stderr := command(t, name, "--config.file="+c.file)
-		output := stdout + stderr
-		oneLine := strings.Count(output, "\n") == 1
-		if status != wantStatus || !oneLine || !strings.Contains(output, want+" on "+host) {
-			t.Errorf("%s: exit %d: %s", name, status, output)
-		}
-	}
-	expectLine("pause", exitFailed, "cannot reach etcd_remediator serve")
+	c.file = writeConfig(t, clusters, defragAction, rescueAction)
+	must(t, os.Mkdir(c.stateDir(), 0o700), os.Chmod(c.stateDir(), 0o755))
 
 	c.fragment()
 	must(t, own.Kill())
 	s := c.startEnforcing()
-	s.awaitLog("endpoint is down")
-	await(t, "the socket is open", func() error {
-		_, err := os.Stat(filepath.Join(state, "api.sock"))
-		return err
-	})
+	s.expectBlocked("rescue", "unreachable", 0)
 
 	// Pausing needs neither etcd nor the manifest, which is moved away during a restore.
-	must(t, os.Rename(manifest, manifest+".moved"))
-	expectLine("pause", exitOK, "paused")
+	host, err := os.Hostname()
+	must(t, err, os.Rename(manifest, manifest+".moved"))
+	expectContains(t, s.command("pause"), host)
 	must(t, os.Rename(manifest+".moved", manifest), own.Restart(t.Context()), c.WaitReady(t.Context()))
+	s.awaitMetric("leader", 1)
 
-	if _, run := c.run("plan", "defrag", "--wait=0s"); !strings.HasPrefix(run.Reason, "paused: ") {
-		t.Errorf("during the pause: %s: %s", run.Outcome, run.Reason)
-	}
-
-	expectLine("resume", exitOK, "resumed")
-	s.fire("EtcdFragmented")
-	s.awaitOutcome(remediate.Succeeded)
-	if n := c.countLogged(logDefragStarted, c.Members()...); n != 3 {
-		t.Errorf("%d members were defragmented, want 3", n)
-	}
+	s.fire(fragmentedAlert)
+	s.expectBlocked("defrag", "paused", 0)
+	s.command("resume")
+	s.awaitRuns(1, "defrag", remediate.Succeeded)
+	c.expectDefrags(1, c.Members()...)
 
 	must(t, c.Member(1).Kill(), c.Member(2).Kill())
-	s.fire("EtcdQuorumLost")
-	s.awaitNewestRun("a rescue snapshot is taken", func(r remediate.Run) bool {
-		return r.Policy == "rescue" && r.Outcome == remediate.Succeeded
-	})
+	s.awaitRuns(1, "rescue", remediate.Succeeded)
 
 	// Only the owner may access the files in the state directory.
-	var names []string
-	must(t, filepath.Walk(state, func(name string, info fs.FileInfo, err error) error {
-		if err == nil && name != state && info.Mode().Perm()&0o077 != 0 {
+	must(t, s.Kill(), filepath.Walk(c.stateDir(), func(name string, info fs.FileInfo, err error) error {
+		if err == nil && name != c.stateDir() && info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s has mode %s", name, info.Mode())
 		}
-		names = append(names, name)
 		return err
 	}))
-	expectContains(t, strings.Join(names, " "), "api.sock", "state.db", "rescue/")
-}
-
-// TestSingleMemberWarning checks that serve warns at startup about policies that can never act on a
-// single-member cluster.
-func TestSingleMemberWarning(t *testing.T) {
-	t.Parallel()
-	const reclaim = `name: reclaim, action: defrag, matchers: ['alertname="EtcdFragmented"'], ` +
-		"clusters: [lab], accept_unknown_disk: true"
-	c := startSingle(t, recoverPolicy, reclaim)
-	s := c.startEnforcing()
-
-	warning := regexp.MustCompile(`level=warn .*policy would be refused.* policy=reclaim .*allow_small_cluster`)
-	awaitTrue(t, "the log has a warning", func() bool { return warning.MatchString(s.Log()) })
-	if strings.Contains(s.Log(), "policy=full guard=voters") {
-		t.Error("the log warns about the NOSPACE policy, although it works with one member")
-	}
 }

@@ -7,63 +7,31 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"sigs.k8s.io/yaml"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	snapshots "github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/test/etcdbin"
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-const quorumLost = "EtcdQuorumLost"
+// rescueDelay is how long the quorum must be lost before the server takes a rescue snapshot.
+const rescueDelay = 30 * time.Second
 
-// useShipped switches to the configuration that is packaged with the systemd unit. It changes only the
-// state directory and the cluster's name, endpoints, and credentials.
-func (c *cluster) useShipped(endpoints ...string) {
-	c.t.Helper()
-	text, err := os.ReadFile("../../deploy/systemd/etcd_remediator.yml")
-	must(c.t, err)
-
-	var shipped struct {
-		Clusters    []map[string]any `json:"clusters"`
-		Remediation map[string]any   `json:"remediation"`
-	}
-	must(c.t, yaml.Unmarshal([]byte(strings.ReplaceAll(string(text), "default", "lab")), &shipped))
-	shipped.Clusters[0]["endpoints"] = endpoints
-	shipped.Remediation["state_dir"] = "state"
-	if c.CAFile() != "" {
-		shipped.Clusters[0]["tls"] = map[string]string{
-			"ca_file":   c.CAFile(),
-			"cert_file": c.ClientCert(),
-			"key_file":  c.ClientKey(),
-		}
-	}
-
-	c.file = filepath.Join(c.t.TempDir(), "etcd_remediator.yml")
-	text, err = yaml.Marshal(shipped)
-	must(c.t, err, os.WriteFile(c.file, text, 0o600))
-}
-
-// defaultRescues returns all files in the default directory for rescue snapshots.
-func (c *cluster) defaultRescues() []string {
-	c.t.Helper()
-	files, err := filepath.Glob(filepath.Join(filepath.Dir(c.file), "state", "rescue", "*"))
-	must(c.t, err)
-	return files
-}
+// rescues returns all files in the server's directory for rescue snapshots.
+func (s *server) rescues() []string { return glob(s.t, filepath.Dir(s.file), "state", "rescue", "*") }
 
 // replicate writes a key, waits until the given members have applied it, and returns its revision.
 func (c *cluster) replicate(members ...*lab.Member) (revision int64) {
 	c.t.Helper()
 	client := c.client()
-	await(c.t, "a write succeeds", func() error {
-		ctx, cancel := context.WithTimeout(c.t.Context(), attemptTimeout)
-		defer cancel()
-
+	retry(c.t, "a write succeeds", func(ctx context.Context) error {
 		written, err := client.Put(ctx, "newest", "value")
 		if err == nil {
 			revision = written.Header.Revision
@@ -93,23 +61,11 @@ func checkRescue(t *testing.T, files []string, revision int64) {
 		t.Fatalf("files %q, want one rescue snapshot", files)
 	}
 
-	verdict, err := snapshots.VerifyFile(t.Context(), files[0], "", nil)
+	verdict, err := backup.VerifyFile(t.Context(), files[0], "", nil)
 	must(t, err)
 	if !verdict.Valid() || verdict.Contents.StartRevision != revision {
 		t.Fatalf("%s: problem %v, contents %+v, want revision %d", files[0], verdict.Problem, verdict.Contents, revision)
 	}
-}
-
-// expectRescue sends the EtcdQuorumLost alert and checks that the first attempt to take a snapshot succeeds.
-func (s *server) expectRescue() remediate.Run {
-	s.t.Helper()
-	sent := time.Now()
-	s.fire(quorumLost)
-	run := s.awaitNewestRun("a rescue has finished", func(r remediate.Run) bool { return r.FinishedAt.After(sent) })
-	if run.Outcome != remediate.Succeeded {
-		s.t.Fatalf("the rescue ended as %s: %s", run.Outcome, run.Reason)
-	}
-	return run
 }
 
 // endpointFlags returns the flags for connecting to the cluster without a configuration file.
@@ -122,32 +78,99 @@ func (c *cluster) endpointFlags() []string {
 	}
 }
 
-// TestRescue takes a snapshot while one member is dead and another hangs for the rest of the test. The
-// remediator starts after the failure and knows only the survivor's endpoint.
+// TestRescue checks that the server takes one snapshot, without any alert, while one member is dead and another
+// hangs. It starts after the failure and knows only the survivor's endpoint. Neither NOSPACE, a pause, nor a closed
+// window prevents a rescue. A second server in mode plan writes no file.
 func TestRescue(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"3.4.23", "3.5.35", "3.6.16", "3.7.3"} {
+	c := start(t, lab.Options{QuotaBytes: quota})
+	revision := c.replicate(c.Members()...)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
+	must(t, c.WaitReady(t.Context()), c.Member(1).Kill(), c.Member(2).Pause())
+
+	c.useShipped(c.Member(0).ClientURL())
+	dryRun := serve(t, c.file)
+
+	c.useShipped(c.Member(0).ClientURL())
+	c.addSetting(closedWindow)
+	s := c.startEnforcing()
+	s.command("pause")
+
+	reason := s.awaitLog("run finished", "action=rescue", "outcome=succeeded")
+	checkRescue(t, s.rescues(), revision)
+	expectContains(t, reason, s.rescues()[0])
+
+	s.awaitRuns(1, "rescue", remediate.NothingToDo)
+	checkRescue(t, s.rescues(), revision)
+
+	dryRun.expectIdleRun("rescue", remediate.Planned)
+	if files := dryRun.rescues(); len(files) > 0 {
+		t.Errorf("%sa dry run has written %q", violation, files)
+	}
+}
+
+// TestNoRescue checks that neither an election nor a restart causes a rescue, even if the restart interrupts the
+// quorum for longer than it takes the server to notice.
+func TestNoRescue(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain}, rescueAction)
+	s := c.startEnforcing()
+	hasNotRun := func() bool { return s.metric("runs_total")+s.metric("in_progress") == 0 }
+
+	must(t, c.MoveLeader(t.Context(), 1-c.leader()))
+	leader := c.Member(c.leader())
+	must(t, leader.Kill())
+	expectThroughout(t, 2*tick, "there is no rescue during the restart", hasNotRun)
+
+	must(t, leader.Restart(t.Context()), c.WaitReady(t.Context()))
+	expectThroughout(t, rescueDelay-tick, "there is no rescue after the restart", hasNotRun)
+	if c.count(remediatorPrefix) > 0 {
+		t.Errorf("%sa server that only takes snapshots is campaigning", violation)
+	}
+}
+
+// TestRescueByHand checks, for every etcd version, that a run without a configuration file saves the data in the
+// working directory, and only once.
+func TestRescueByHand(t *testing.T) {
+	t.Parallel()
+	for _, version := range etcdbin.Versions() {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			c := start(t, lab.Options{Version: version})
-			c.useShipped(c.Member(0).ClientURL())
 			revision := c.replicate(c.Members()...)
 			must(t, c.Member(1).Kill(), c.Member(2).Pause())
 
-			run := c.startEnforcing().expectRescue()
-			checkRescue(t, c.defaultRescues(), revision)
-			expectContains(t, run.Reason, c.defaultRescues()[0])
-
-			// Without a configuration file or --backup.path, the snapshot is saved in the working directory.
-			cmd := commandWithoutConfig(t, nil, append([]string{"run", "snapshot", "--yes"}, c.endpointFlags()...)...)
+			args := append([]string{"run", "snapshot", "--yes"}, c.endpointFlags()...)
+			cmd := commandWithoutConfig(t, nil, args...)
 			output := expectExit(t, exitOK, cmd)
+			expectExit(t, exitOK, commandWithoutConfig(t, nil, append(args, "--backup.path="+cmd.Dir)...))
 
-			files, err := filepath.Glob(filepath.Join(cmd.Dir, "*"))
-			must(t, err)
+			files := glob(t, cmd.Dir, "*")
 			checkRescue(t, files, revision)
-			expectContains(t, output, "the verified snapshot is "+files[0])
+			expectContains(t, output, files[0])
 			must(t, os.Remove(files[0]))
 		})
+	}
+}
+
+// TestRescueRetention checks that a rescue keeps the three newest rescue snapshots, the first one, and all other files.
+func TestRescueRetention(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain})
+	dir := filepath.Dir(c.file)
+
+	var earlier []string
+	for day := 1; day <= 5; day++ {
+		name := fmt.Sprintf("lab-rescue-2020010%dT000000Z-%x-rev1-index1.db", day, c.status().Header.ClusterId)
+		earlier = append(earlier, filepath.Join(dir, name))
+		must(t, os.WriteFile(earlier[day-1], nil, 0o600))
+	}
+	regular := c.expectSuccess("snapshot").Steps[0].File
+
+	must(t, c.Member(1).Kill())
+	rescued := c.expectSuccess("snapshot").Steps[0].File
+	if want := []string{regular, earlier[0], earlier[3], earlier[4], rescued}; !slices.Equal(c.snapshots(), want) {
+		t.Errorf("files %q, want %q", c.snapshots(), want)
 	}
 }
 
@@ -173,7 +196,8 @@ func TestRescueOfNewestData(t *testing.T) {
 					return err
 				})
 			}
-			c.useShipped(append(stray.Endpoints(), c.Endpoints()...)...)
+			c.configure(nil)
+			edit(t, c.file, "endpoints: [", "endpoints: ["+stray.Endpoints()[0]+", ")
 
 			for _, other := range c.Members()[1:] {
 				c.Cut(c.Member(0), other)
@@ -188,86 +212,13 @@ func TestRescueOfNewestData(t *testing.T) {
 				must(t, c.Member(1).Kill())
 			}
 
-			run := c.startEnforcing().expectRescue()
-			checkRescue(t, c.defaultRescues(), revision)
-			if got := run.Steps[0].Member; got != survivor.Name() {
+			report := c.expectSuccess("snapshot")
+			checkRescue(t, c.snapshots(), revision)
+			if got := report.Steps[0].Member; got != survivor.Name() {
 				t.Errorf("the snapshot is from %s, want %s", got, survivor.Name())
 			}
 		})
 	}
-}
-
-// TestRescueWithStore checks that a policy with a store takes a snapshot only if quorum really is lost, and that
-// it keeps checking while the alert is firing. The cooldown, the time windows, and NOSPACE do not prevent a
-// rescue, and rotation does not delete the rescue snapshot.
-func TestRescueWithStore(t *testing.T) {
-	t.Parallel()
-	const policy = rescuePolicy + ", max_runs_per_day: 2, snapshot: {store: local, keep: 1}"
-	c := start(t, lab.Options{Members: 2, QuotaBytes: 2 << 20}, policy)
-	c.addSetting("windows: [{years: ['2001']}]")
-	enableElection(t, c.file)
-	s := c.startEnforcing()
-
-	if run := s.fireAndAwait(quorumLost); run.Outcome != remediate.NothingToDo || len(c.snapshots()) > 0 {
-		t.Fatalf("a false alert: %s: %s; files %q", run.Outcome, run.Reason, c.snapshots())
-	}
-
-	regular := c.expectSuccess("snapshot").Steps[0].File
-
-	must(t, c.FillToNoSpace(t.Context()), c.Member(1).Pause())
-	rescued := s.awaitNewestRun("a rescue without another notification", func(r remediate.Run) bool {
-		return r.IsRescue() && r.Ended()
-	})
-	if files := c.snapshots(); rescued.Outcome != remediate.Succeeded || len(files) != 2 || files[0] != regular {
-		t.Fatalf("%s: %s; files %q", rescued.Outcome, rescued.Reason, files)
-	}
-	file := rescued.Steps[0].File
-
-	if run := s.fireAndAwait(quorumLost); run.Outcome != remediate.NothingToDo || !strings.Contains(run.Reason, file) {
-		t.Errorf("a repeated notification: %s: %s", run.Outcome, run.Reason)
-	}
-
-	must(t, c.Member(1).Resume(), c.WaitReady(t.Context()))
-	next := c.expectSuccess("snapshot", "--ignore-cooldown").Steps[0].File
-	if files := c.snapshots(); len(files) != 2 || files[0] != next || files[1] != file {
-		t.Errorf("files %q, want %s and %s", files, next, file)
-	}
-}
-
-// TestRescueWaits checks that a dry run and a paused server write no file and say so. While no member
-// is responding, the remediator keeps trying.
-func TestRescueWaits(t *testing.T) {
-	t.Parallel()
-	c := start(t, lab.Options{Members: 2})
-	revision := c.replicate(c.Members()...)
-	must(t, c.Member(1).Kill())
-
-	expectNoFile := func(run remediate.Run, outcome remediate.Outcome, reason string) {
-		t.Helper()
-		if run.Outcome != outcome || len(c.defaultRescues()) > 0 {
-			t.Fatalf("%s: %s; files %q", run.Outcome, run.Reason, c.defaultRescues())
-		}
-		expectContains(t, run.Reason, reason, "no file was written")
-	}
-
-	c.useShipped(c.Endpoints()...)
-	expectNoFile(serve(t, c.file).fireAndAwait(quorumLost), remediate.Planned, "dry run")
-
-	c.useShipped(c.Endpoints()...)
-	s := c.startEnforcing()
-	s.post("/-/pause", "{}")
-	expectNoFile(s.fireAndAwait(quorumLost), remediate.Refused, "paused")
-
-	must(t, c.Member(0).Pause())
-	s.post("/-/resume", "{}")
-	unanswered := s.awaitNewestRun("another attempt", func(r remediate.Run) bool {
-		return r.Ended() && !strings.Contains(r.Reason, "paused")
-	})
-	expectNoFile(unanswered, remediate.Refused, "no member is responding")
-
-	must(t, c.Member(0).Resume())
-	s.awaitOutcome(remediate.Succeeded)
-	checkRescue(t, c.defaultRescues(), revision)
 }
 
 // TestRescueWithAuthentication checks that a rescue works with a token from before the outage or with a
@@ -286,7 +237,7 @@ func TestRescueWithAuthentication(t *testing.T) {
 			revision := c.replicate(c.Members()...)
 			root := &lab.User{Name: "root", Password: "secret"}
 			must(t, c.EnableAuth(t.Context(), root.Password))
-			c.configure(root, rescuePolicy)
+			c.configure(root, rescueAction)
 
 			// A certificate without a common name does not identify a user, so only the password grants access.
 			withPassword := []string{"ETCDCTL_USER=root:" + root.Password}
@@ -298,11 +249,11 @@ func TestRescueWithAuthentication(t *testing.T) {
 				withPassword = append(withPassword, "ETCDCTL_CERT="+cert, "ETCDCTL_KEY="+key)
 			}
 
+			// A dry run shows that the server has logged in, and adds no key.
+			edit(t, c.file, rescueAction, rescueAction+", defrag: {every: 1h, dry_run: true}")
 			s := c.startEnforcing()
-			await(t, "the remediator has logged in", func() error { return c.plan("snapshot") })
+			s.awaitRuns(1, "defrag", remediate.NothingToDo)
 			must(t, c.Member(1).Kill())
-			s.expectRescue()
-			checkRescue(t, c.defaultRescues(), revision)
 
 			dir := filepath.Join(t.TempDir(), "new")
 			args := []string{
@@ -315,17 +266,17 @@ func TestRescueWithAuthentication(t *testing.T) {
 			if err == nil {
 				t.Errorf("a new process logged in without a quorum:\n%s", output)
 			}
-			expectContains(t, string(output), "a login with a password needs a quorum", "no file was written")
+			expectContains(t, string(output), "a login with a password needs a quorum")
 
 			if options.TLS == lab.MTLS {
 				cert, key, err := c.IssueClient(pki.Spec{CommonName: root.Name})
 				must(t, err)
 				expectExit(t, exitOK, commandWithoutConfig(t, []string{"ETCDCTL_CERT=" + cert, "ETCDCTL_KEY=" + key}, args...))
-
-				files, err := filepath.Glob(filepath.Join(dir, "*"))
-				must(t, err)
-				checkRescue(t, files, revision)
+				checkRescue(t, glob(t, dir, "*"), revision)
 			}
+
+			s.awaitRuns(1, "rescue", remediate.Succeeded)
+			checkRescue(t, s.rescues(), revision)
 		})
 	}
 }

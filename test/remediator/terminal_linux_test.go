@@ -5,14 +5,18 @@ package remediator
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sys/unix"
+
+	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/test/lab"
 )
 
-// withTerminalInput connects a command's standard input to a pseudoterminal on which line has been typed.
-func withTerminalInput(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
+// startOnTerminal starts an action by hand on a pseudoterminal and waits until it asks for confirmation.
+func (c *cluster) startOnTerminal(args ...string) (run *manualRun, answer func(string)) {
+	t := c.t
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	must(t, err)
@@ -25,41 +29,48 @@ func withTerminalInput(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
 	must(t, err)
 	t.Cleanup(func() { terminal.Close() })
 
-	_, err = fmt.Fprintln(keyboard, line)
-	must(t, err)
-	cmd.Stdin = terminal
-	return cmd
+	run = c.startCommand(terminal, append([]string{"run"}, args...)...)
+	run.awaitOutput("[y/N]")
+
+	return run, func(line string) {
+		_, err := fmt.Fprintln(keyboard, line)
+		must(t, err)
+	}
 }
 
-// TestConfirmation checks that a single question covers the plan and its risks, and that neither a dry run
-// nor a declined run writes a key. No run may change users or roles, because that would invalidate
-// other clients' tokens.
+// TestConfirmation checks that the question comes after the plan and its risks, and that neither a dry run nor a
+// declined run writes a key. No run may change users or roles, because that would invalidate other clients' tokens.
 func TestConfirmation(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
-	must(t, c.EnableAuth(t.Context(), "sesame"))
-	env := []string{"ETCDCTL_ENDPOINTS=" + c.Endpoints()[0], "ETCDCTL_USER=root:sesame"}
+	root := lab.User{Name: "root", Password: "sesame"}
+	must(t, c.EnableAuth(t.Context(), root.Password))
+	c.configure(&root)
 	authBefore, err := c.client().AuthStatus(t.Context())
 	must(t, err)
 
-	decline := func(args ...string) {
+	decline := func(args ...string) (output string) {
 		defer c.expectNoChange()()
 		before := c.status().Header.Revision
+		c.startCommand(nil, append([]string{"plan"}, args...)...).expect(remediate.Planned)
 
-		expectExit(t, exitOK, commandWithoutConfig(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
-		output := expectExit(t, exitUsage, withTerminalInput(t, "n", commandWithoutConfig(t, env, append([]string{"run"}, args...)...)))
-		expectContains(t, output, "defragment m0", "No snapshot will be taken",
-			"the free disk space is unknown? [y/N]", "nothing was changed")
-		if now := c.status().Header.Revision; now != before {
-			t.Errorf("%q: the revision went from %d to %d", args, before, now)
+		run, answer := c.startOnTerminal(args...)
+		answer("n")
+		<-run.ended
+		if status, now := run.ProcessState.ExitCode(), c.status().Header.Revision; status != exitUsage || now != before {
+			t.Fatalf("%s%q: exit %d, and the revision went from %d to %d", violation, args, status, before, now)
 		}
+		return run.output()
 	}
 	c.fragment()
-	decline("defrag", "--min-reclaimable=1MiB", "--allow-small-cluster", "--stable-for=0s")
+	expectContains(t, decline("defrag"), "defragment m0", "warning: disk")
+	c.writeOldEvents(20, "BackOff")
 	c.fillWithHistory()
-	decline("recover_space")
+	expectContains(t, decline("recover_space", "--prune-events"), "delete at most 20 events")
 
-	expectExit(t, exitOK, withTerminalInput(t, "y", commandWithoutConfig(t, env, "run", "recover_space")))
+	run, answer := c.startOnTerminal("recover_space")
+	answer("y")
+	run.expect(remediate.Succeeded)
 	c.awaitRecovery()
 
 	authNow, err := c.client().AuthStatus(t.Context())
@@ -67,4 +78,47 @@ func TestConfirmation(t *testing.T) {
 	if authNow.AuthRevision != authBefore.AuthRevision {
 		t.Errorf("the auth revision went from %d to %d", authBefore.AuthRevision, authNow.AuthRevision)
 	}
+}
+
+// TestChangeBeforeConfirmation changes the cluster while the question is waiting for an answer. The run must notice, and
+// must not do more than its plan showed.
+func TestChangeBeforeConfirmation(t *testing.T) {
+	t.Parallel()
+
+	t.Run("corruption", func(t *testing.T) {
+		t.Parallel()
+		c := startSingle(t)
+		c.raiseAlarm(pb.AlarmType_NOSPACE)
+		run, answer := c.startOnTerminal("disarm")
+
+		c.raiseAlarm(pb.AlarmType_CORRUPT)
+		defer c.expectNoChange()()
+		answer("y")
+		run.expectRefusal("corrupt")
+	})
+
+	t.Run("cluster", func(t *testing.T) {
+		t.Parallel()
+		c, other := startSingle(t), startSingle(t)
+		c.raiseAlarm(pb.AlarmType_NOSPACE)
+		other.raiseAlarm(pb.AlarmType_NOSPACE)
+		proxy := c.interpose(c.Member(0), "/Defragment")
+		run, answer := c.startOnTerminal("disarm")
+
+		proxy.target.Store(other.Member(0))
+		defer other.expectNoChange()()
+		answer("y")
+		run.expectRefusal("plan")
+	})
+
+	t.Run("events", func(t *testing.T) {
+		t.Parallel()
+		c := startFlooded(t, lab.Options{Members: 1})
+		run, answer := c.startOnTerminal("prune_events", "--older-than=0s")
+
+		c.writeOldEvents(50, "BackOff")
+		answer("y")
+		run.expect(remediate.Succeeded)
+		c.expectCount(eventsPrefix, 50-20)
+	})
 }
