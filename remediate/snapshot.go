@@ -77,8 +77,14 @@ func (s *snapshot) plan(ctx context.Context) error {
 	if err := checkPermission(ctx, s.run, nil); err != nil {
 		return Refuse("permission", "%v", err)
 	}
+
+	// A store that does not exist is probably not mounted, but --backup.path is created.
+	dir := s.directory()
+	if s.BackupPath != "" {
+		dir = existingAncestor(dir)
+	}
 	// Require twice the database size so that the snapshot does not fill the disk.
-	if err := checkDirectory(s.directory(), 2*m.Status.DBSize, 0); err != nil {
+	if err := checkDirectory(dir, 2*m.Status.DBSize, 0); err != nil {
 		return Refuse("store", "%v", err)
 	}
 	return nil

@@ -50,7 +50,9 @@ type loop struct {
 
 	pausedInMemory atomic.Bool // the loop paused itself but could not write the file
 
-	quorumLostAt time.Time // zero while the cluster has a quorum or does not respond; only used by tick
+	// These fields are only used by the loop's own goroutine.
+	startedAt    time.Time
+	quorumLostAt time.Time // zero while the cluster has a quorum or does not respond
 
 	mu      sync.Mutex // guards the status of the actions, which HTTP handlers use too
 	actions []*action  // in order of priority
@@ -77,6 +79,7 @@ func (l *loop) run(ctx context.Context) {
 
 	// Campaign after the first observation, which discovers the endpoints. Resign only after the last step.
 	first := l.cluster.Observe(ctx)
+	l.startedAt = time.Now()
 	electionCtx, resign := context.WithCancel(context.WithoutCancel(ctx))
 	defer resign()
 	if slices.ContainsFunc(l.actions, (*action).changesEtcd) {
@@ -167,7 +170,10 @@ func (l *loop) whyDue(a *action, o *etcd.Observation, isStandby bool) (trigger s
 		if alert := a.firingAlert(); alert != "" {
 			return "alert " + alert
 		}
-		if a.Every > 0 && time.Since(l.runTimes(a).Finished) >= a.Every && !leftToOther {
+
+		// A schedule begins after stable_for, so that a new installation does not count as blocked.
+		isScheduled := a.Every > 0 && time.Since(l.startedAt) >= l.settings.StableFor
+		if isScheduled && time.Since(l.runTimes(a).Finished) >= a.Every && !leftToOther {
 			return triggerSchedule
 		}
 	}
