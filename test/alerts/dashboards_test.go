@@ -28,7 +28,6 @@ var mayBeEmpty = map[string]string{
 	"details/Disk: WAL fsync A":     "no fsync; see test/dashboards",
 	"details/Round trip to peers A": "too rare for the scaled ranges; see test/dashboards",
 	"details/Failures by method B":  "too rare for the scaled ranges",
-	"remediation/Policies C":        "no failed run",
 }
 
 // panel is a dashboard, a row or a panel.

@@ -18,8 +18,6 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const kubernetesGuide = "install-kubernetes.md"
-
 // TestRoutes checks that every alert goes to the receiver for its severity. Alerts that trigger
 // remediation also go to the remediator.
 func TestRoutes(t *testing.T) {
@@ -42,25 +40,20 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-// TestDocumentedRoutes adds the documented routes to a configuration whose root receiver is a pager.
-// Operators must still receive every alert, and the remediator must receive only its triggers.
-func TestDocumentedRoutes(t *testing.T) {
-	for _, page := range []string{"remediator.md", kubernetesGuide} {
-		t.Run(page, func(t *testing.T) {
-			file := documentedRoutes(t, page)
-			for _, r := range alerts(t, "alerts/*.yaml") {
-				got := receivers(t, file, r, "cluster=prod", "group=events")
-				if !strings.Contains(got, "pager") {
-					t.Errorf("%v is sent to %s, and not to the pager", r.labels(), got)
-				}
+// TestChartRoutes adds the chart's route and the guide's last route to a configuration whose root receiver
+// is a pager. Operators must still receive every alert, and the remediator must receive only its triggers.
+func TestChartRoutes(t *testing.T) {
+	file := chartRoutes(t)
+	for _, r := range alerts(t, "alerts/*.yaml") {
+		// The chart selects by name alone, because the remediator checks the other labels itself.
+		want := "pager"
+		if slices.Contains(stack.Triggers, r.Alert) {
+			want = "etcd_remediator,pager"
+		}
 
-				// A route may select by name alone, because the remediator checks the other labels itself.
-				routed := strings.Contains(got, remediator)
-				if routed && !slices.Contains(stack.Triggers, r.Alert) || !routed && r.isTrigger() {
-					t.Errorf("%v is sent to %s", r.labels(), got)
-				}
-			}
-		})
+		if got := receivers(t, file, r, "cluster=prod"); got != want {
+			t.Errorf("%v is sent to %s, want %s", r.labels(), got, want)
+		}
 	}
 }
 
@@ -68,11 +61,7 @@ func TestDocumentedRoutes(t *testing.T) {
 // cluster. The remediator would either reject the alert or check a different etcd cluster that has the
 // same `cluster` label.
 func TestUnknownEtcd(t *testing.T) {
-	files := map[string]string{
-		"alertmanager.yml": alertmanagerFile,
-		"remediator.md":    documentedRoutes(t, "remediator.md"),
-		kubernetesGuide:    documentedRoutes(t, kubernetesGuide),
-	}
+	files := map[string]string{"alertmanager.yml": alertmanagerFile, "chart": chartRoutes(t)}
 	triggers := slices.DeleteFunc(alerts(t, "alerts/*.yaml"), func(r rule) bool { return !r.isTrigger() })
 
 	for name, file := range files {
@@ -92,31 +81,30 @@ func TestUnknownEtcd(t *testing.T) {
 	}
 }
 
-// documentedRoutes writes a configuration with the routes from a documentation page and returns its path.
-func documentedRoutes(t *testing.T, page string) string {
+// chartRoutes writes a configuration with the routes of the chart and its guide, and returns its path.
+func chartRoutes(t *testing.T) string {
 	t.Helper()
-	block := regexp.MustCompile("(?s)```yaml\n((?:receivers|route):\n.*?)```").FindStringSubmatch(readFile(t, root, "docs", page))
+	block := regexp.MustCompile("(?s)```yaml\nroute:\n  routes:\n(.*?)```").FindStringSubmatch(readFile(t, root, "docs", "install-kubernetes.md"))
 	if block == nil {
-		t.Fatalf("%s has no routes", page)
+		t.Fatal("the guide has no routes")
 	}
 
-	config := strings.TrimPrefix(block[1], "receivers:\n")
-	config = strings.Replace(config, "route:\n", "route:\n  receiver: pager\n", 1)
+	matcher := regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`)
+	var matchers []string
+	for _, found := range matcher.FindAllStringSubmatch(alertmanagerConfig(t), -1) {
+		matchers = append(matchers, fmt.Sprintf("'%s%s%q'", found[1], found[2], found[3]))
+	}
 
 	// prometheus-operator turns the chart's AlertmanagerConfig into a first route with `continue: true`.
-	if page == kubernetesGuide {
-		matcher := regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`)
-		var matchers []string
-		for _, found := range matcher.FindAllStringSubmatch(alertmanagerConfig(t), -1) {
-			matchers = append(matchers, fmt.Sprintf("'%s%s%q'", found[1], found[2], found[3]))
-		}
-
-		route := fmt.Sprintf("    - {matchers: [%s], receiver: %s, continue: true}\n", strings.Join(matchers, ", "), remediator)
-		config = "  - name: " + remediator + "\n" + strings.Replace(config, "routes:\n", "routes:\n"+route, 1)
-	}
+	const config = `receivers: [{name: pager}, {name: etcd_remediator}]
+route:
+  receiver: pager
+  routes:
+    - {matchers: [%s], receiver: etcd_remediator, continue: true}
+%s`
 
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")
-	writeFile(t, file, "receivers:\n  - name: pager\n"+config)
+	writeFile(t, file, fmt.Sprintf(config, strings.Join(matchers, ", "), block[1]))
 	return file
 }
 

@@ -29,8 +29,6 @@ var (
 	alertmanagerFile = filepath.Join(root, "deploy", "alertmanager.yml")
 )
 
-const remediator = "etcd_remediator"
-
 func must(t testing.TB, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {

@@ -52,15 +52,12 @@ var scenarios = []scenario{
 		delete(s.jobs, "etcd_cluster")
 		s.jobs["etcd"] = s.directJob()
 	}},
-	{name: "no service discovery, own routes", remediator: true, steps: func(s *setup) {
+	{name: "no service discovery", remediator: true, steps: func(s *setup) {
 		s.loadHostConfig("")
 		s.startHostPrograms(s.world.lab, composeConfig)
 		delete(s.jobs, "etcd_cluster")
 		s.jobs["etcd"] = s.directJob()
 		s.addJobs(parseYAML(s.t, s.block("docs/alerting.md", "job_name: etcd_exporter")))
-
-		s.routing = parseYAML(s.t, ownAlertmanager)
-		s.addRoutes(parseYAML(s.t, s.block("docs/remediator.md", "routes:")))
 	}},
 	{name: "second etcd with the same cluster label", remediator: true, unknownEtcd: true, steps: func(s *setup) {
 		known, err := lab.Start(s.t.Context(), lab.Options{Members: 1})
