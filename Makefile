@@ -204,7 +204,7 @@ campaign: bin/etcd_remediator etcd-binaries ## Test the remediator with RUNS ran
 
 .PHONY: mutants
 mutants: etcd-binaries ## Remove each of the remediator's safety rules in turn and check that a test fails. Use RULE=REGEXP to select rules.
-	$(GO) test ./test/remediator $(SLOW) -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(RULE),/without/($(RULE)))'
+	$(GO) test ./test/remediator $(SLOW) -count=1 -timeout=1h -v -parallel=$(PARALLEL) -run 'TestMutants$(if $(RULE),/without/($(RULE)))'
 
 .PHONY: corpus
 corpus: etcd-binaries ## Randomly damage DAMAGED snapshots per etcd version using SEED, and check that those that pass verification can be restored (3 minutes).

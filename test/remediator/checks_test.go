@@ -428,7 +428,10 @@ func noSpaceMaxPause(t *testing.T) {
 	must(t, err, os.Mkdir(c.stateDir(), 0o700), os.WriteFile(filepath.Join(c.stateDir(), "state.json"), state, 0o600))
 
 	s := c.startEnforcing()
-	s.expectBlocked("recover_space", "max_pause", 1) // after the compaction
+	awaitTrue(t, "the recovery is blocked", func() bool {
+		c.expectDefrags(0, c.Member(0))
+		return s.metric("blocked", "check=max_pause") == 1
+	})
 
 	edit(t, c.file, recoverAction, recoverAction+", defrag: {max_pause: 5m}")
 	s.reload("configuration reloaded")

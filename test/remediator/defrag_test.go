@@ -102,6 +102,21 @@ func TestDefragThresholds(t *testing.T) {
 	c.expectSuccess("defrag")
 }
 
+// TestLongPauseNearQuota checks that max_pause only warns above 80% of the quota, because NOSPACE would be worse.
+func TestLongPauseNearQuota(t *testing.T) {
+	t.Parallel()
+	c := startFragmented(t, 2)
+	for _, m := range c.Members() {
+		status, err := c.client().Status(t.Context(), m.ClientURL())
+		must(t, err)
+		m.AddArgs(fmt.Sprint("--quota-backend-bytes=", status.DbSize*110/100))
+		must(t, m.Restart(t.Context()), c.WaitReady(t.Context()))
+	}
+
+	expectWarning(t, c.expectSuccess("defrag", "--max-pause=1ms"), "max_pause")
+	c.expectDefrags(1, c.Members()...)
+}
+
 // TestDefragStopsAtFailure checks that the leader is not defragmented after a follower has failed.
 func TestDefragStopsAtFailure(t *testing.T) {
 	t.Parallel()

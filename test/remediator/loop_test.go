@@ -294,7 +294,7 @@ func TestPreflight(t *testing.T) {
 		expectContains(t, output, ": "+action+" would be refused: "+check)
 		s.awaitLog("action would be refused", "action="+action, "check="+check)
 	}
-	s.expectMetric("blocked", 0)
+	s.awaitMetric("blocked", 0)
 
 	c.fillWithHistory()
 	s.expectBlocked("recover_space", "version", 0)

@@ -57,6 +57,7 @@ var otherMutants = []mutant{
 	{"forget_revisions", "TestRestored", "remediate/history/revisions.go", "r.samples = nil", ""},
 
 	// Nothing changes without permission.
+	{"unknown_quota", "TestUnknownQuota", "remediate/checks.go", "return m.Quota == 0 })", "return false })"},
 	{"dry_run", "TestDryRun", "remediate/run.go", "if r.DryRun || ", "if "},
 	{"dry_run_campaign", "TestDryRun", "remediate/server/loop.go", "return !a.DryRun && ", "return "},
 	{"confirmation", "TestConfirmation", "remediate/run.go", "!r.Operator.Confirm(r.report)", "!r.Operator.Confirm(r.report) && false"},
@@ -66,7 +67,7 @@ var otherMutants = []mutant{
 	{"stable", "TestStableFor", "remediate/cluster.go", "case required == 0:", "case true:"},
 
 	// One actor at a time.
-	{"standby", "TestStandbysWait", "remediate/server/loop.go", "o.NoSpace() && !leftToOther", "o.NoSpace()"},
+	{"standby", "TestPausedLeader", "remediate/server/loop.go", "return l.cluster.Elected(ctx, o)", `return "", nil`},
 	{"lock", "TestLostLock", "remediate/run.go", "case r.lock != nil && !r.lock.IsHeld():", "case false:"},
 
 	// Suggested commands work.

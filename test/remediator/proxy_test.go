@@ -50,6 +50,13 @@ func (c *cluster) interpose(m *lab.Member, method string) *stallingProxy {
 		if strings.HasSuffix(r.Request.URL.Path, method) {
 			p.hold(r.Request.Context())
 		}
+
+		// gRPC sends an error as headers that end the stream. Once the proxy has flushed them, they no longer do.
+		if status := r.Header["Grpc-Status"]; status != nil {
+			r.Trailer = http.Header{"Grpc-Status": status, "Grpc-Message": r.Header["Grpc-Message"]}
+			r.Header.Del("Grpc-Status")
+			r.Header.Del("Grpc-Message")
+		}
 		return nil
 	}
 

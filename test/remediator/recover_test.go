@@ -342,13 +342,43 @@ func TestMaxKeys(t *testing.T) {
 	written := c.count(eventsPrefix)
 
 	s := c.startEnforcing()
-	s.expectBlocked("recover_space", "max_keys", 2) // after a compaction and a defragmentation
+	s.awaitMetric("blocked", 1, "check=max_keys")
 	c.expectCount(eventsPrefix, written)
 
 	paste(t, exitOK, s.awaitLog("run finished", "check=max_keys"), "--max-keys", "--yes")
 	c.awaitRecovery()
 	c.expectPrunedToTarget()
 	s.awaitMetric("blocked", 0)
+}
+
+// TestKeysDeletedDuringRecovery checks that no events are deleted if someone makes room after the compaction.
+func TestKeysDeletedDuringRecovery(t *testing.T) {
+	t.Parallel()
+	c := startSingle(t)
+	c.fillWithPods(50<<10, 50<<10)
+	written := c.count(eventsPrefix)
+	proxy := c.interpose(c.Member(0), "/Defragment")
+
+	run := c.startRun("recover_space", "--prune-events")
+	proxy.awaitResponse(t)
+	_, err := c.client().Delete(t.Context(), "/registry/pods/", clientv3.WithPrefix())
+	must(t, err)
+	close(proxy.release)
+	run.expectRefusal("plan")
+
+	c.expectSuccess("recover_space", "--prune-events")
+	c.expectCount(eventsPrefix, written)
+}
+
+// TestUnknownQuota checks that only a person may disarm the alarm of a member whose quota cannot be read.
+func TestUnknownQuota(t *testing.T) {
+	t.Parallel()
+	c := startFull(t, lab.Options{Members: 1, Version: "3.5.35", Member: map[int]lab.MemberOptions{0: {GRPCOnly: true}}})
+	edit(t, c.file, c.Member(0).HTTPURL(), "http://127.0.0.1:1") // this version reports its quota only in /metrics
+
+	c.startEnforcing().expectBlocked("recover_space", "quota", 0)
+	expectWarning(t, c.expectSuccess("recover_space"), "quota")
+	c.awaitRecovery()
 }
 
 // TestRecoveryAfterRestore restores the full database after a recovery. The next run must compact the same revisions

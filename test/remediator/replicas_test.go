@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/remediate"
@@ -30,7 +31,7 @@ func TestSchedule(t *testing.T) {
 		return leader.runs("defrag", remediate.NothingToDo)+int(successor.metric("runs_total")+standby.metric("runs_total")) == 0
 	})
 	c.expectDefrags(1, c.Members()...)
-	standby.expectMetric("blocked", 0)
+	standby.awaitMetric("blocked", 0)
 
 	must(t, leader.Process.Stop(deadline))
 	successor.expectIdleRun("defrag", remediate.NothingToDo)
@@ -42,29 +43,39 @@ func TestSchedule(t *testing.T) {
 	c.expectDefrags(2, c.Members()...)
 }
 
-// TestStandbysWait checks that standbys leave a recovery to the elected replica for as long as it holds its lease, even
-// if it shows no progress. Here it is paused, which looks just like a long survey of the keys.
-func TestStandbysWait(t *testing.T) {
+// TestPausedLeader checks that a standby leaves a recovery to the elected replica for as long as that replica holds its
+// lease, even if it shows no progress. To a standby, a pause looks just like a long survey of the keys.
+func TestPausedLeader(t *testing.T) {
+	t.Parallel()
+	c := startSingle(t)
+	replicas := c.startReplicas(2, recoverAction)
+	leader, standby := replicas[0], replicas[1]
+
+	leader.command("pause")
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
+	leader.expectBlocked("recover_space", "paused", 0)
+	expectThroughout(t, leaseTTL+tick, "the standby is idle", func() bool { return len(standby.steps()) == 0 })
+	leader.awaitMetric("leader", 1)
+
+	leader.command("resume")
+	leader.awaitRuns(1, "recover_space", remediate.Succeeded)
+}
+
+// TestRecoveryWithThreeReplicas checks that a recovery from a flood of events is no worse than with one replica.
+func TestRecoveryWithThreeReplicas(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota})
 	replicas := c.startReplicas(3, recoverAndPruneAction)
-	leader := replicas[0]
-	standbysAreIdle := func() bool {
-		return replicas[1].metric("in_progress")+replicas[1].metric("runs_total")+replicas[2].metric("runs_total") == 0
-	}
 
-	leader.command("pause")
+	replicas[0].command("pause")
 	c.fillWithEvents("/registry/", 10)
-	before := c.countLogged(logDefragStarted, c.Member(0))
-	leader.expectBlocked("recover_space", "paused", 0)
-	expectThroughout(t, leaseTTL+tick, "the standbys are idle", standbysAreIdle)
-	leader.expectMetric("leader", 1)
+	before := c.countLogged(logDefragStarted, c.Member(0)) // the same for every member
+	replicas[0].command("resume")
 
-	leader.command("resume")
 	c.awaitRecovery()
 	c.expectPrunedToTarget()
-	if !standbysAreIdle() {
-		t.Error("a standby took part in the recovery")
+	if steps := append(replicas[1].steps(), replicas[2].steps()...); len(steps) > 0 {
+		t.Errorf("the standbys took part in the recovery: %q", steps)
 	}
 	for _, m := range c.Members() {
 		if n := c.countLogged(logDefragStarted, m) - before; n > 2 {
