@@ -55,6 +55,7 @@ func BenchmarkRecover(b *testing.B) {
 		{name: "member-killed", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).kill},
 		{name: "member-hangs", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).freeze},
 		{name: "member-cut-off", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).cutOff, relay: true},
+		{name: "member-muted", quota: smallQuota, fill: (*outage).writeHistory, fault: (*outage).mute, relay: true},
 		{name: "refill", quota: smallQuota, fill: (*outage).writeHistory, refill: true},
 		{name: "events", quota: smallQuota, fill: (*outage).writeEvents, prune: true},
 		{name: "history-2GiB", quota: 2 << 30, fill: (*outage).writeHistory},
@@ -193,6 +194,12 @@ func (o *outage) cutOff(m *lab.Member) error {
 			o.lab.Cut(m, other)
 		}
 	}
+	return nil
+}
+
+// mute is like cutOff, except that the member keeps receiving on its open streams, so it still reports a leader.
+func (*outage) mute(m *lab.Member) error {
+	m.Isolate()
 	return nil
 }
 

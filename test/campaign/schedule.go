@@ -110,7 +110,7 @@ func NewSchedule(seed uint64) Schedule {
 func deathInDefrag(problem string) Fault {
 	f := Fault{Kind: memberIsKilled, Step: remediate.StepDefrag, Duration: 15 * time.Second}
 	if problems[problem].outage {
-		f.Duration = 25 * time.Second
+		f.Duration = 35 * time.Second
 	}
 
 	return f
