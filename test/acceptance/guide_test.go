@@ -54,7 +54,7 @@ func (c *cluster) block(page, text string) string {
 
 // installAll follows the guide to install the exporter, the remediator in enforce mode with its
 // route, and monitoring for /var/backups/etcd, where cp2 has a backup. It returns once all targets
-// are scraped and every remediator has received an alert.
+// are scraped and the remediators have elected a leader.
 func (c *cluster) installAll() {
 	c.t.Helper()
 
@@ -66,7 +66,7 @@ func (c *cluster) installAll() {
 
 	c.awaitTargets("etcd_exporter", "etcd", "etcd_remediator")
 	c.awaitQuery(`etcdops_backup_valid_timestamp_seconds{instance="10.0.0.2:10379"} > 0`)
-	c.awaitHeartbeat()
+	c.awaitQuery(`sum(etcdops_remediation_leader) == 1`)
 }
 
 // install runs the first two steps of the guide.
@@ -97,10 +97,16 @@ func (c *cluster) awaitTargets(jobs ...string) {
 	}
 }
 
-// awaitHeartbeat waits until an alert has gone from Prometheus through Alertmanager to every remediator.
-func (c *cluster) awaitHeartbeat() {
+// expectWebhooks sends a trigger to Alertmanager and waits until every remediator has accepted it.
+func (c *cluster) expectWebhooks() {
 	c.t.Helper()
-	c.awaitQuery(`count(etcdops_remediation_heartbeat_timestamp_seconds > 0) == 3`)
+
+	const alerts = `[{"labels": {"alertname": "EtcdFragmented", "severity": "warning", "cluster": "prod", "namespace": "etcdops"}}]`
+	c.admin(fmt.Sprintf(`curl -fsS -H 'Content-Type: application/json' -d '%s' %s/api/v2/alerts`, alerts, alertmanagerURL))
+
+	c.awaitQuery(`count(etcdops_remediation_webhook_requests_total{code="200"} > 0) == 3`)
+	c.awaitNotification("EtcdFragmented")
+	c.record("a trigger reached 3 remediators and the on-call operator")
 }
 
 // backUp saves a backup on a node, makes it readable only by root, and returns its path.

@@ -46,10 +46,10 @@ func healthyWithoutOperator(t *testing.T, c *cluster) {
 	c.awaitMonitoring()
 
 	c.awaitTargets("etcd_exporter", "etcd", "etcd_remediator")
-	c.awaitHeartbeat()
-	c.record("with the printed configuration, Prometheus scrapes 3 exporters and Alertmanager reaches 3 remediators")
+	c.record("with the printed configuration, Prometheus scrapes 3 exporters and 3 remediators")
 	c.helmTest()
 	c.expectNoAlerts()
+	c.expectWebhooks()
 }
 
 func healthyOnlyRules(_ *testing.T, c *cluster) {
@@ -114,6 +114,7 @@ func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
 
 	c.helmTest()
 	c.expectNoAlerts()
+	c.expectWebhooks()
 }
 
 func upgradeAndUninstall(t *testing.T, c *cluster) {
@@ -129,7 +130,7 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 	secretsBefore := c.admin(secrets)
 	podsBefore := c.admin(pods)
 
-	// Changing a policy replaces the remediator pods.
+	// Changing an action replaces the remediator pods.
 	c.admin(c.block(guide, "--set alerts.thresholds."))
 	c.awaitRollout()
 	upgraded := time.Now()
@@ -249,8 +250,8 @@ func (c *cluster) expectNoAlerts() {
 	c.t.Helper()
 
 	const (
-		alerts = `ALERTS{alertname!="EtcdRemediationHeartbeat"}`
-		fired  = `max_over_time(ALERTS{alertname!="EtcdRemediationHeartbeat", alertstate="firing"}[1d])`
+		alerts = `ALERTS`
+		fired  = `max_over_time(ALERTS{alertstate="firing"}[1d])`
 		quiet  = 90 * time.Second
 	)
 
