@@ -3,6 +3,7 @@
 package remediator
 
 import (
+	"maps"
 	"strings"
 	"syscall"
 	"testing"
@@ -59,6 +60,24 @@ func TestPausedLeader(t *testing.T) {
 
 	leader.command("resume")
 	leader.awaitRuns(1, "recover_space", remediate.Succeeded)
+}
+
+// TestStandbyKeepsItsKey checks that a standby stays a candidate if it loses its member after a compaction. Under
+// NOSPACE, it could not join the election again.
+func TestStandbyKeepsItsKey(t *testing.T) {
+	t.Parallel()
+	c := startSingle(t)
+	replicas := c.startReplicas(2, recoverAction)
+	candidates := c.keys(remediate.KeyPrefix)
+
+	c.fragment()
+	must(t, c.Member(0).Restart(t.Context()), c.WaitReady(t.Context()))
+	expectThroughout(t, 2*tick, "the candidates keep their keys", func() bool {
+		return maps.Equal(c.keys(remediate.KeyPrefix), candidates)
+	})
+
+	must(t, replicas[0].Process.Stop(deadline))
+	replicas[1].awaitMetric("leader", 1)
 }
 
 // TestRecoveryWithThreeReplicas checks that a recovery from a flood of events is no worse than with one replica.

@@ -136,14 +136,15 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 		timeout.Stop()
 	}()
 
-	campaigning := ended // nil once this replica has been elected
+	campaigning := ended // nil once Campaign has returned
 	for {
 		leaderKey, err := e.renew(ctx, session, election)
-		wasElected := campaigning == nil
+		hasKey := campaigning == nil
+		wasElected := hasKey && campaignErr == nil
 		switch {
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			return err
-		case wasElected && err == nil && leaderKey != ownKey:
+		case err == nil && ((wasElected && leaderKey != ownKey) || (hasKey && leaderKey == "")):
 			return errors.New("this replica's election key was deleted")
 		}
 
@@ -151,7 +152,9 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 		case <-ctx.Done():
 			return nil
 		case <-campaigning:
-			if campaignErr != nil {
+			// Campaign's watch cannot move to another member once its revision has been compacted. Keep the key,
+			// which could not be written again under NOSPACE, since renew notices when it is the oldest.
+			if campaignErr != nil && !errors.Is(campaignErr, rpctypes.ErrCompacted) {
 				return fmt.Errorf("campaign: %w", campaignErr)
 			}
 			campaigning = nil
