@@ -312,8 +312,8 @@ func checkQuorum(_ context.Context, r *run, _ *Step) error {
 
 	if len(voters)-len(skipped) < needed {
 		return fmt.Errorf("a quorum of %d voters with a leader is needed, but %s cannot serve a linearizable read; "+
-			"start the members that are down, or add their endpoints",
-			needed, describeMembers(skipped))
+			"start the members that are down, or add their endpoints. Do not restart a running member before you have run %s",
+			needed, describeMembers(skipped), r.suggest(config.ActionSnapshot))
 	}
 
 	skipped = slices.DeleteFunc(skipped, func(m etcd.MemberState) bool { return m.Defragmenting() })

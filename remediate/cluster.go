@@ -102,8 +102,10 @@ func (c *Cluster) observe(ctx context.Context, options etcd.ObserveOption) *etcd
 	return o
 }
 
-// isWritable reports whether the cluster is known to have no NOSPACE alarm.
-func isWritable(o *etcd.Observation) bool { return o.AlarmsErr == nil && !o.NoSpace() }
+// isWritable reports whether the cluster is known to have a quorum and no NOSPACE alarm.
+func isWritable(o *etcd.Observation) bool {
+	return o.AlarmsErr == nil && !o.NoSpace() && len(o.HealthyVoters()) > 0
+}
 
 func (c *Cluster) forgetAlarm() {
 	c.prunedInAlarm.Store(0)

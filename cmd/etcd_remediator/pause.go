@@ -19,6 +19,9 @@ func (f *flags) runPause() int {
 		if stateDir, err = config.StateDir(f.configFile); err != nil {
 			return f.fail(exitUsage, err)
 		}
+
+		// serve may never have run. The default directory is not created, since it may be the wrong one.
+		_ = os.MkdirAll(stateDir, 0o700) // Pause and Resume report an unusable directory
 	}
 
 	subject := "all clusters"

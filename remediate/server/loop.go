@@ -51,10 +51,12 @@ type loop struct {
 	pausedInMemory atomic.Bool // the loop paused itself but could not write the file
 
 	// These fields are only used by the loop's own goroutine.
+	isStandby    bool // another replica is elected
 	startedAt    time.Time
 	quorumLostAt time.Time // zero while the cluster has a quorum or does not respond
 
-	mu      sync.Mutex // guards the status of the actions, which HTTP handlers use too
+	mu      sync.Mutex // guards the fields below, which HTTP handlers use too
+	outage  string     // what the cluster is suffering from, if anything
 	actions []*action  // in order of priority
 }
 
@@ -114,10 +116,10 @@ func (l *loop) tick(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	if electionErr == nil {
+	if electionErr == nil { // while etcd elects its own leader, the last result stands
 		l.cluster.IsElected.Store(elected == l.server.replica)
+		l.isStandby = elected != "" && elected != l.server.replica
 	}
-	isStandby := elected != "" && elected != l.server.replica
 
 	if len(o.Survivors()) == 0 {
 		l.quorumLostAt = time.Time{}
@@ -128,8 +130,9 @@ func (l *loop) tick(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
+	l.noteOutage(o, elected)
 	for _, a := range l.actions {
-		trigger := l.whyDue(a, o, isStandby)
+		trigger := l.whyDue(a, o)
 		if trigger == "" {
 			a.last, a.backoff, a.retryAt = nil, 0, time.Time{}
 			l.setWaiting(a, remediate.CheckReachable(o))
@@ -150,21 +153,51 @@ func (l *loop) tick(ctx context.Context) {
 	}
 }
 
-// triggerSchedule is the trigger of a run that is due because of its every setting.
-const triggerSchedule = "schedule"
+// The triggers of runs, other than alerts.
+const (
+	triggerQuorumLost = "the quorum is lost"
+	triggerNoSpace    = "etcd reports NOSPACE"
+	triggerSchedule   = "schedule"
+)
+
+// noteOutage updates l.outage, and logs its beginning and its end even if this replica does not act.
+func (l *loop) noteOutage(o *etcd.Observation, elected string) {
+	outage := l.outage // an unresponsive cluster has not recovered
+	switch {
+	case l.hasLostQuorum():
+		outage = triggerQuorumLost
+	case o.NoSpace():
+		outage = triggerNoSpace
+	case len(o.HealthyVoters()) > 0:
+		outage = ""
+	}
+
+	switch outage {
+	case l.outage:
+	case "":
+		l.log.Info("outage ended")
+	default:
+		l.log.Warn("outage detected", "cause", outage, "elected_replica", cmp.Or(elected, "unknown"))
+	}
+	l.outage = outage
+}
+
+func (l *loop) hasLostQuorum() bool {
+	return !l.quorumLostAt.IsZero() && time.Since(l.quorumLostAt) >= rescueDelay
+}
 
 // whyDue returns what makes an action due on this replica, or "" if nothing does. Every replica does its own dry runs.
-func (l *loop) whyDue(a *action, o *etcd.Observation, isStandby bool) (trigger string) {
-	leftToOther := isStandby && !a.DryRun
+func (l *loop) whyDue(a *action, o *etcd.Observation) (trigger string) {
+	leftToOther := l.isStandby && !a.DryRun
 
 	switch a.Action {
 	case config.ActionRescue:
-		if !l.quorumLostAt.IsZero() && time.Since(l.quorumLostAt) >= rescueDelay {
-			return "the quorum is lost"
+		if l.hasLostQuorum() {
+			return triggerQuorumLost
 		}
 	case config.ActionRecoverSpace:
 		if o.NoSpace() && !leftToOther {
-			return "etcd reports NOSPACE"
+			return triggerNoSpace
 		}
 	default:
 		if alert := a.firingAlert(); alert != "" {

@@ -23,10 +23,6 @@ func pauseFile(stateDir, cluster string) string {
 
 // Pause keeps the replica that uses stateDir from changing a cluster, or all clusters if cluster is empty.
 func Pause(stateDir, cluster string) error {
-	if err := os.MkdirAll(stateDir, 0o700); err != nil { // serve may never have run
-		return err
-	}
-
 	// O_EXCL does not follow a symbolic link, which the service's user may have left for root.
 	file, err := os.OpenFile(pauseFile(stateDir, cluster), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {

@@ -25,7 +25,8 @@ type clusterStatus struct {
 	Name      string
 	Paused    bool
 	Leader    bool
-	ConfigErr error // if the cluster has a loop, it uses the last valid settings
+	Outage    string // empty if there is none
+	ConfigErr error  // if the cluster has a loop, it uses the last valid settings
 	Actions   []actionStatus
 }
 
@@ -33,6 +34,7 @@ type actionStatus struct {
 	config.Trigger
 	Running     bool
 	Blocked     *remediate.Refusal // nil unless the action is blocked
+	Last        *remediate.Report  // the last run since the action became due, or nil
 	LastSuccess time.Time
 }
 
@@ -74,11 +76,13 @@ func (l *loop) status() clusterStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
+	status.Outage = l.outage
 	for _, a := range l.actions {
 		status.Actions = append(status.Actions, actionStatus{
 			Trigger:     a.Trigger,
 			Running:     a.isRunning(),
 			Blocked:     a.blockedBy(),
+			Last:        a.last,
 			LastSuccess: l.runTimes(a).Succeeded,
 		})
 	}
@@ -91,7 +95,7 @@ func (a actionStatus) DueWhen() string {
 	case config.ActionRescue:
 		return fmt.Sprintf("the quorum has been lost for %s", rescueDelay)
 	case config.ActionRecoverSpace:
-		return "etcd reports NOSPACE"
+		return triggerNoSpace
 	}
 
 	var triggers []string
