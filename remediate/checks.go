@@ -89,7 +89,7 @@ func noSpaceChecks() []check {
 }
 
 // warning is the result of a check that allows a step despite a risk.
-type warning struct{ error } //nolint:errname // it is not a failure
+type warning struct{ error }
 
 func warnf(format string, args ...any) error { return warning{fmt.Errorf(format, args...)} }
 
