@@ -159,7 +159,7 @@ func (c *cluster) addStranger() {
 func maintenanceAgreement(t *testing.T) {
 	c := startFlooded(t, lab.Options{Members: 2})
 	c.addStranger()
-	c.expectMaintenanceRefusal("agreement")
+	c.expectRefusal("agreement", "prune_events", "--older-than=0s")
 }
 
 func noSpaceAgreement(t *testing.T) {
