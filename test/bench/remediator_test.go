@@ -53,7 +53,14 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	server, err := stack.StartProgram(b.Context(), remediator, "serve", "--config.file="+file,
 		"--mode=enforce", "--web.listen-address=127.0.0.1:0", "--web.allow-unauthenticated")
 	must(b, err)
-	defer func() { must(b, server.Kill()) }()
+	defer func() {
+		must(b, server.Kill())
+		for line := range strings.Lines(server.Log()) {
+			if strings.Contains(line, "cluster=prod") {
+				b.Log(line)
+			}
+		}
+	}()
 	b.ReportMetric(time.Since(started).Seconds(), "s-to-listen")
 
 	// scrapeUntil scrapes every 30 seconds and returns the average cores used since its last call.
