@@ -1,5 +1,5 @@
 # If a database fills within an hour, EtcdQuotaLow is critical at least 25 minutes before it is full.
-# The `prevent` policy needs about half of that time. Compaction cycles never fire the alert.
+# Compaction and defragmentation need about half of that time. Compaction cycles never fire the alert.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-history.yaml
