@@ -11,8 +11,8 @@ import (
 const (
 	// maxJump is how far the wall clock may jump before the samples are dropped.
 	maxJump = time.Second
-	// minRestoreTime is a lower bound on how long it takes to restore a cluster. Any longer interval
-	// between two observations counts as a gap.
+	// minRestoreTime is how long it takes at least to restore all but the smallest clusters. Any longer
+	// interval between two observations counts as a gap.
 	minRestoreTime = 10 * time.Second
 	// startTimeError is the uncertainty in a process's start time. Linux derives the start time from the
 	// boot time, which it reports only in whole seconds.
@@ -45,6 +45,10 @@ type revisions struct {
 	lastSeen *clocks // nil until there is such an observation
 	last     sample
 	leader   uint64 // reset to 0 by an observation without a revision
+
+	// These fields describe the last observation that also had the members' start times.
+	startsSeen time.Time
+	started    time.Time // earliest process start
 }
 
 // needsRestoreCheck reports whether the cluster may have been restored since the last observation, which
@@ -73,6 +77,9 @@ func (r *revisions) add(v *view, now clocks) (dropReason string) {
 
 	r.lastSeen = &now
 	r.leader = v.leader
+	if !v.started.IsZero() {
+		r.startsSeen, r.started = now.wall.Round(0), v.started
+	}
 	r.last = sample{at: now.wall.Round(0), clusterID: v.clusterID, revision: v.minRevision, term: v.term, index: v.applied}
 
 	if len(r.samples) == 0 || v.minRevision > r.samples[len(r.samples)-1].revision {
@@ -109,6 +116,11 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	maxNewRevisions := newEntries + newEntries/20 + statusSlack
 	allVotersRestarted := !v.started.Add(startTimeError).Before(last.at)
 
+	// A small cluster can be restored between two observations and end up in the same term. Only the next
+	// observation with start times, such as the one that begins a run, reveals that.
+	allVotersReplaced := !r.started.IsZero() && v.started.Sub(r.started) > startTimeError &&
+		!v.started.Add(startTimeError).Before(r.startsSeen)
+
 	switch {
 	case v.clusterID != last.clusterID:
 		return "the cluster ID changed"
@@ -126,6 +138,9 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	case gap && allVotersRestarted:
 		return fmt.Sprintf("the cluster may have been restored while it was not observed: every voter was started after %s",
 			last.at.UTC().Format(time.RFC3339))
+	case allVotersReplaced:
+		return fmt.Sprintf("the cluster may have been restored: every voter was started after %s",
+			r.startsSeen.UTC().Format(time.RFC3339))
 	}
 	return ""
 }

@@ -158,6 +158,15 @@ func TestSamplesAreDropped(t *testing.T) {
 			},
 			want: "every voter was started after",
 		},
+		"restart without a gap or an election": {
+			change: func(f *fixture) {
+				started := f.now.wall
+				f.restart(time.Time{}) // the loop does not read the start times
+				f.observe(interval)
+				f.restart(started)
+			},
+			want: "every voter was started after",
+		},
 		"no quorum": {change: noQuorum},
 		"restart without a quorum": {
 			change: func(f *fixture) {
