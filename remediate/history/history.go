@@ -8,6 +8,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -44,19 +45,21 @@ func (h *History) Add(o *etcd.Observation) (dropReason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	// Of two overlapping observations, the one that ends later may have older responses, which would look like
-	// a restore.
-	if o.At.Before(h.addedAt) {
-		return ""
-	}
 	now := h.clocks()
-	h.addedAt = time.Now()
-
 	v := newView(o)
-	if v.usable {
-		h.noteChanges(v, now.wall)
+	dropReason = h.revisions.addStartTimes(&v, now)
+
+	// Of two overlapping observations, the one that ends later may have older revisions, which would look like a
+	// restore.
+	if !o.At.Before(h.addedAt) {
+		h.addedAt = time.Now()
+		if v.usable {
+			h.noteChanges(v, now.wall)
+		}
+		dropReason = cmp.Or(h.revisions.add(&v, now), dropReason)
 	}
-	if dropReason = h.revisions.add(&v, now); dropReason != "" {
+
+	if dropReason != "" {
 		h.epoch++
 	}
 	return dropReason

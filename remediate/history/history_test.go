@@ -133,7 +133,8 @@ func TestStableSince(t *testing.T) {
 	}
 }
 
-// TestOverlappingObservations checks that an observation with older responses is not mistaken for a restore.
+// TestOverlappingObservations checks that an observation with older responses is not mistaken for a restore, but
+// that its start times count.
 func TestOverlappingObservations(t *testing.T) {
 	f := newFixture(t)
 	f.observe(interval)
@@ -143,4 +144,8 @@ func TestOverlappingObservations(t *testing.T) {
 	if reason := f.history.Add(f.observation); reason != "" {
 		t.Errorf("samples were dropped: %s", reason)
 	}
+
+	f.restart(f.now.wall)
+	f.history.Add(f.observation)
+	f.wantRevision(0, 0)
 }

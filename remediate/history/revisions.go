@@ -77,14 +77,28 @@ func (r *revisions) add(v *view, now clocks) (dropReason string) {
 
 	r.lastSeen = &now
 	r.leader = v.leader
-	if !v.started.IsZero() {
-		r.startsSeen, r.started = now.wall.Round(0), v.started
-	}
 	r.last = sample{at: now.wall.Round(0), clusterID: v.clusterID, revision: v.minRevision, term: v.term, index: v.applied}
 
 	if len(r.samples) == 0 || v.minRevision > r.samples[len(r.samples)-1].revision {
 		r.samples = thin(append(r.samples, r.last), now.wall)
 	}
+	return dropReason
+}
+
+// addStartTimes drops the samples and returns the reason if every voter has been restarted since the start times were
+// last read. Nothing else reveals a restore that fits between two observations and ends in the same term.
+func (r *revisions) addStartTimes(v *view, now clocks) (dropReason string) {
+	if v.started.IsZero() {
+		return ""
+	}
+
+	isNewProcess := !r.started.IsZero() && v.started.Sub(r.started) > startTimeError
+	if isNewProcess && !v.started.Add(startTimeError).Before(r.startsSeen) {
+		r.samples = nil
+		dropReason = "the cluster may have been restored: every voter was started after " + r.startsSeen.UTC().Format(time.RFC3339)
+	}
+
+	r.startsSeen, r.started = now.wall.Round(0), v.started
 	return dropReason
 }
 
@@ -116,11 +130,6 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	maxNewRevisions := newEntries + newEntries/20 + statusSlack
 	allVotersRestarted := !v.started.Add(startTimeError).Before(last.at)
 
-	// A small cluster can be restored between two observations and end up in the same term. Only the next
-	// observation with start times, such as the one that begins a run, reveals that.
-	allVotersReplaced := !r.started.IsZero() && v.started.Sub(r.started) > startTimeError &&
-		!v.started.Add(startTimeError).Before(r.startsSeen)
-
 	switch {
 	case v.clusterID != last.clusterID:
 		return "the cluster ID changed"
@@ -138,9 +147,6 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	case gap && allVotersRestarted:
 		return fmt.Sprintf("the cluster may have been restored while it was not observed: every voter was started after %s",
 			last.at.UTC().Format(time.RFC3339))
-	case allVotersReplaced:
-		return fmt.Sprintf("the cluster may have been restored: every voter was started after %s",
-			r.startsSeen.UTC().Format(time.RFC3339))
 	}
 	return ""
 }

@@ -54,7 +54,7 @@ var otherMutants = []mutant{
 	{"events_prefix", "TestPruneLimits", "remediate/events/filter.go", " && kubernetes.HoldsOnlyEvents(f.Prefix)", ""},
 	{"prune_by_hand", "TestSuggestedCommands", "cmd/etcd_remediator/overrides.go", "PruneEvents = o.pruneEvents", "PruneEvents = s.Actions.RecoverSpace.PruneEvents || o.pruneEvents"},
 	{"event_age", "TestPrune", "remediate/events/filter.go", "revision <= f.FirstRevision && ", ""},
-	{"forget_revisions", "TestRestored", "remediate/history/revisions.go", "r.samples = nil", ""},
+	{"forget_revisions", "TestRestored", "remediate/history/history.go", "h.revisions.at(t, h.clocks())", "h.revisions.last.revision, true"},
 
 	// Nothing changes without permission.
 	{"unknown_quota", "TestUnknownQuota", "remediate/checks.go", "return m.Quota == 0 })", "return false })"},
