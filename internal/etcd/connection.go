@@ -173,8 +173,11 @@ func (c *connection) silentSince() *time.Time {
 // isBroken reports whether the next request needs a new client. A connection that is merely slow is
 // kept because new handshakes would add to the member's load.
 func (c *connection) isBroken() bool {
+	// Read the state first. Otherwise, a handshake that finishes in between would look ready but silent.
+	state := c.client.ActiveConnection().GetState()
 	since := c.silentSince()
-	switch c.client.ActiveConnection().GetState() {
+
+	switch state {
 	case connectivity.TransientFailure:
 		// After a failed connection attempt, gRPC would only repeat the error.
 		return true
