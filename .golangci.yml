@@ -65,11 +65,6 @@ linters:
             - {pkg: github.com/etcdops/etcdops/cmd/etcd_exporter, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/collector, desc: the remediator exports its own metrics}
-        docgen:
-          files: ["${config-path}/cmd/internal/**"]
-          deny:
-            - {pkg: github.com/etcdops/etcdops/cmd/etcd_, desc: the programs do not import each other}
-            - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
         drill:
           files: ["${config-path}/drill/**"]
           deny:
@@ -95,8 +90,9 @@ linters:
           deny:
             - {pkg: github.com/etcdops/etcdops, desc: internal packages import nothing above them}
         tests:
-          files: ["${config-path}/**", "!${config-path}/test/**", "!$test"]
+          files: ["${config-path}/**", "!${config-path}/{test,tools}/**", "!$test"]
           deny:
+            - {pkg: github.com/etcdops/etcdops/tools, desc: only tests import the lab}
             - {pkg: github.com/etcdops/etcdops/test, desc: only tests import the test helpers}
             - {pkg: helm.sh/helm, desc: only tests need Helm}
 
@@ -117,7 +113,7 @@ linters:
           deny:
             - {pkg: github.com/prometheus, desc: internal/etcd returns plain types}
         client: # internal/usage and backup/schema.go decode stored records; tests may talk to an etcd of their own
-          files: ["${config-path}/**", "!${config-path}/internal/{etcd,usage}/**", "!${config-path}/internal/backup/schema.go", "!${config-path}/{test,drill}/**", "!$test"]
+          files: ["${config-path}/**", "!${config-path}/internal/{etcd,usage}/**", "!${config-path}/internal/backup/schema.go", "!${config-path}/{test,tools,drill}/**", "!$test"]
           deny:
             - {pkg: go.etcd.io/etcd, desc: only internal/etcd talks to etcd}
             - {pkg: google.golang.org/grpc$, desc: only internal/etcd talks to etcd}
@@ -127,26 +123,26 @@ linters:
             - "${config-path}/**"
             - "!${config-path}/remediate/**"
             - "!${config-path}/internal/etcd/mutate/**"
-            - "!${config-path}/test/**"
+            - "!${config-path}/{test,tools}/**"
           deny:
             - {pkg: github.com/etcdops/etcdops/internal/etcd/mutate, desc: only remediate changes etcd}
         flags:
-          files: ["${config-path}/**", "!${config-path}/cmd/*/*.go", "!${config-path}/cmd/internal/**", "!${config-path}/{test,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/cmd/*/*.go", "!${config-path}/internal/cli/**", "!${config-path}/{test,tools,drill}/**"]
           deny:
             - {pkg: flag$, desc: only the main packages parse flags}
             - {pkg: github.com/alecthomas/kingpin, desc: only the main packages parse flags}
             - {pkg: github.com/prometheus/exporter-toolkit/web/kingpinflag, desc: only the main packages parse flags}
         logs:
-          files: ["${config-path}/**", "!${config-path}/internal/cli/**", "!${config-path}/{test,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/internal/cli/**", "!${config-path}/{test,tools,drill}/**"]
           deny:
             - {pkg: log$, desc: log with log/slog}
             - {pkg: github.com/go-kit/log, desc: log with log/slog}
         exec:
-          files: ["${config-path}/**", "!${config-path}/{test,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/{test,tools,drill}/**"]
           deny:
             - {pkg: os/exec, desc: the programs start no other program}
         never:
-          files: ["${config-path}/**", "!${config-path}/{test,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/{test,tools,drill}/**"]
           deny:
             - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: no package-level registry}
 
@@ -204,7 +200,7 @@ linters:
   exclusions:
     presets: [std-error-handling]
     rules:
-      - path: ^(cmd/(etcd_\w+|internal/\w+)|drill/cmd/\w+)/\w+\.go$
+      - path: ^(cmd/etcd_\w+|drill/cmd/\w+)/\w+\.go$
         linters: [forbidigo]
         text: only cmd
       - path: ^(internal/etcd/mutate|drill)/
@@ -212,8 +208,8 @@ linters:
         text: only mutate
       - path: _test\.go$
         linters: [bodyclose, containedctx, contextcheck, errcheck, forbidigo, funlen, gosec, promlinter, unparam]
-      # test/ drives real processes, and its programs are for developers.
-      - path: ^test/
+      # test/ and tools/ drive real processes, and their programs are for developers.
+      - path: ^(test|tools)/
         linters: [containedctx, contextcheck, forbidigo, funlen, gosec, promlinter, sloglint, unparam]
 
 formatters:

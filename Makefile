@@ -22,11 +22,11 @@ RACE ?= $(if $(filter 1,$(CGO)),-race)
 UNITFLAGS ?= $(RACE) -shuffle=on
 E2EFLAGS ?= -count=1 -timeout=30m
 FUZZTIME ?= 20s
-DOCGEN ?= $(GO) run ./cmd/internal/docgen
+DOCGEN ?= $(GO) run ./tools/docgen
 CHART := deploy/helm/etcdops
-CHART_README = $(GO) run ./test/kubernetes/readme $(CHART)
-CHART_MANIFESTS = $(GO) run ./test/kubernetes/manifests $(CHART)
-ETCD_BINARIES ?= $(GO) run ./test/cmd/etcd_binaries
+CHART_README = $(GO) run ./tools/chart_readme $(CHART)
+CHART_MANIFESTS = $(GO) run ./tools/chart_manifests $(CHART)
+ETCD_BINARIES ?= $(GO) run ./tools/etcd_binaries
 LISTEN ?= localhost:10379
 # Flags for make demo, such as --once. See bin/etcd_demo --help.
 DEMO_FLAGS ?=
@@ -91,10 +91,10 @@ MIXIN = $(shell find mixin -name '*.jsonnet' -o -name '*.libsonnet')
 
 # make test runs the unit tests and the tests in test/quick.txt. make test-all adds all other tests
 # in E2E_PACKAGES. The slowest packages are listed first, so that they start first.
-UNIT_PACKAGES := ./cmd/... ./collector/... ./internal/... ./remediate/...
+UNIT_PACKAGES := ./cmd/... ./collector/... ./internal/... ./remediate/... ./tools/docgen
 QUICK_ETCD := 3.7.3
 QUICK_PACKAGES := ./test/remediator ./test/e2e ./test/rules
-E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./drill/...
+E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./drill/... ./tools/etcd_demo ./tools/etcd_lab ./tools/lab/...
 QUICK_TESTS = $(shell awk '/^Test/ {gsub("/", "$$/^"); printf "%s^%s$$", separator, $$1; separator = "|"}' test/quick.txt)
 
 # $(call go_test,NAME) runs go test, and records its results for the summary.
@@ -113,7 +113,7 @@ demo: bin/etcd_exporter bin/etcd_remediator bin/etcd_demo $(TEST_TOOLS) ## Run t
 	@exec bin/etcd_demo --root=. $(DEMO_FLAGS)
 
 bin/etcd_lab bin/etcd_demo: FORCE
-	$(GO) build -o $@ ./test/cmd/$(@F)
+	$(GO) build -o $@ ./tools/$(@F)
 
 $(BIN)/etcd_restore_drill: FORCE
 	$(GO) build -ldflags '$(LDFLAGS)' -o $@ ./drill/cmd/$(@F)
@@ -322,7 +322,7 @@ reproducible: $(PACKING) ## Build a release from the last commit twice and compa
 
 .PHONY: tools
 tools: $(GOLANGCI_LINT) $(ACTIONLINT) $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) $(JSONNETFMT) $(JSONNET_LINT) ## Build the pinned tools into .tools/.
-	@$(GO) -C tools build -o /dev/null ./image
+	@$(GO) -C tools/pinned build -o /dev/null ./image
 
 # Prometheus without most of its service discovery builds in half the time.
 TOOL_TAGS := remove_all_sd

@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: [/, /tools]
+    directories: [/, /tools/pinned]
     schedule:
       interval: weekly
     # These modules only work together in matching versions.

@@ -19,7 +19,7 @@ semver=$VERSION
 PACKAGE_VERSION=$(sed -E 's/-([0-9]+)-g([0-9a-f]+)/+\1.g\2/; s/-dirty$/+dirty/; s/-/~/g' <<<"$semver")
 export PACKAGE_VERSION
 
-go -C "$root/tools" run ./image "$out" "$VERSION" "$SOURCE_DATE_EPOCH"
+go -C "$root/tools/pinned" run ./image "$out" "$VERSION" "$SOURCE_DATE_EPOCH"
 
 ln -s "$root" "$work/root"
 for file in "$out"/linux_*/*; do

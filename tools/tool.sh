@@ -14,8 +14,8 @@ pinned=$(grep "/$name@" programs.txt || true)
 if [ -n "$pinned" ]; then
 	version=${pinned#*@}
 else
-	modfile=$(grep -l "/$name\$" go.mod ./*/go.mod) || {
-		echo "$name is not a pinned tool: add it to tools/programs.txt or tools/go.mod" >&2
+	modfile=$(grep -l "/$name\$" ./*/go.mod) || {
+		echo "$name is not a pinned tool: add it to tools/programs.txt or tools/pinned/go.mod" >&2
 		exit 1
 	}
 	package=$(grep -o "[^[:space:]]*/$name\$" "$modfile")

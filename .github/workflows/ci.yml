@@ -25,7 +25,7 @@ jobs:
             .tools
             /go/pkg/mod
             ~/.cache/go-build
-          key: ci-${{ hashFiles('**/go.sum', 'tools/programs.txt', 'test/etcdbin/*.go') }}
+          key: ci-${{ hashFiles('**/go.sum', 'tools/programs.txt', 'tools/lab/etcdbin/*.go') }}
       - run: .ci/run
 
   vulncheck:

@@ -19,7 +19,6 @@ import (
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/installation"
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
-	"github.com/etcdops/etcdops/cmd/internal/etcdflags"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
@@ -93,7 +92,7 @@ func (f *flags) isSet(name string) bool { return *f.setByUser[name] }
 
 func (f *flags) addClusterFlags() {
 	f.options.Cluster = config.Default[config.Cluster]()
-	etcdflags.Add(f.flag, &f.options.Cluster)
+	cli.AddEtcdFlags(f.flag, &f.options.Cluster)
 	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
 
 	f.flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+

@@ -15,7 +15,6 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
-	"github.com/etcdops/etcdops/cmd/internal/etcdflags"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/remediate"
@@ -138,7 +137,7 @@ func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 		Default("text").SetValue(cli.Enum("--output", &f.output, "text", "json"))
 
 	f.addActionFlags(c)
-	etcdflags.Add(c.Flag, &f.etcd)
+	cli.AddEtcdFlags(c.Flag, &f.etcd)
 }
 
 // parse parses and validates the command line. Any error it returns fits on one line.

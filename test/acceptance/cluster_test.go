@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 const (

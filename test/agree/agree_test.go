@@ -28,8 +28,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 var root = filepath.Join("..", "..")

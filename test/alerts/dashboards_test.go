@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // mayBeEmpty lists the queries that may have no result, by dashboard, panel and ref ID, with the reason.

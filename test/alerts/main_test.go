@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 var root = filepath.Join("..", "..")

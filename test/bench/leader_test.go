@@ -13,7 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // BenchmarkMoveLeader measures the impact on clients while the leader is defragmented. Each iteration

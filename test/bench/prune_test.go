@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // BenchmarkPrune deletes a tenth of the old events in 10,000 namespaces while one client writes 200

@@ -17,8 +17,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/etcdops/etcdops/test/pki"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab/pki"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // These limits must match the configuration below.

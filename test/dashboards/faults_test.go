@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 var keep = flag.Duration("keep", 0, "how long TestFaults keeps its clusters running at the end, for use with make dashboards")

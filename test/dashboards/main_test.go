@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 var root = filepath.Join("..", "..")

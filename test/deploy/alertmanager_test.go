@@ -15,7 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // TestRoutes checks that every alert goes to the receiver for its severity. Alerts that trigger

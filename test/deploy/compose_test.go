@@ -15,8 +15,8 @@ import (
 	"github.com/compose-spec/compose-go/v2/cli"
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 func loadCompose(t *testing.T, file string) *types.Project {

@@ -16,7 +16,7 @@ import (
 
 	"helm.sh/helm/v3/pkg/chart/loader"
 
-	"github.com/etcdops/etcdops/test/need"
+	"github.com/etcdops/etcdops/test/internal/need"
 )
 
 var units = filepath.Join(root, "deploy", "systemd")

@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // The number of keys and the revision in a snapshot from Snapshot, unless its prepare function writes.

@@ -22,8 +22,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/internal/usage"
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 // verifiedSeries returns the series that the exporter reports for a store with a valid snapshot.

@@ -12,7 +12,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // TestBackupComparison monitors three backups: a good backup of the cluster, a backup of another cluster

@@ -22,10 +22,10 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/etcdops/etcdops/test/child"
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/child"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // startLabWithMetricsPort starts a single member with an additional, metrics-only port. It returns the

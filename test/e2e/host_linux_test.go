@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // writeClient writes a client certificate to name.crt and its key to name.key. The common name is the

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // TestClusters starts with one cluster, then adds and removes a second cluster by reloading.

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // checkInstallation runs check-installation. It returns an error unless the command exits with the

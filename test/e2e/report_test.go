@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // TestReport creates a report while one member hangs, another has an expired certificate, and an

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 const notAfter = "certificate_not_after_timestamp_seconds"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // The tests in this file measure wall-clock time, so they need an idle machine.

@@ -15,8 +15,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 // endpointMetrics is the sorted list of metrics that every endpoint has while it is up.

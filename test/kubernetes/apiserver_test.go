@@ -36,10 +36,10 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/test/child"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/pki"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/child"
+	"github.com/etcdops/etcdops/tools/lab/pki"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // apiServer is a kube-apiserver that stores its data in a lab's etcd members.

@@ -20,8 +20,8 @@ import (
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	stored "github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/usage"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // TestAPIServerContents compares a snapshot's usage report with the objects that the API server lists.

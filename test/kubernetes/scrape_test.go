@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // client sends all requests to one address and verifies the server's certificate against the URL's host.

@@ -18,9 +18,9 @@ import (
 
 	"go.etcd.io/etcd/client/v3/concurrency"
 
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // maxSeries is the maximum number of native series that a scrape job may keep for three members.

@@ -22,7 +22,7 @@ import (
 
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
 	"github.com/etcdops/etcdops/internal/writes"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // TestAPIServerWriters updates objects at known rates with five field managers. In every round, top

@@ -20,8 +20,8 @@ import (
 	"github.com/google/go-jsonnet"
 	"github.com/prometheus/common/model"
 
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 const (

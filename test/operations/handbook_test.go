@@ -42,8 +42,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/child"
-	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/child"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 var root = filepath.Join("..", "..")

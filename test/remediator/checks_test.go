@@ -15,7 +15,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // checksFile holds the two lists of checks, relative to the root of the repository.

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // Exit statuses of etcd_remediator.

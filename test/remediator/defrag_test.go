@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // TestDefrag checks that an alert defragments the followers first, and the leader last, after it has transferred its

@@ -19,7 +19,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // reportsPrefix is the key prefix of a custom resource, which the remediator must never delete.

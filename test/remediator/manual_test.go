@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // TestRecoveryWithoutFile checks that etcdctl's environment variables are enough for a recovery, and that events are

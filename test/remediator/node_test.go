@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // TestOnControlPlaneNode runs serve the way the DaemonSet does. The server knows only the local

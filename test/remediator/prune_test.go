@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // encrypted is a value that is encrypted at rest.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // rescueDelay is how long the quorum must be lost before the server takes a rescue snapshot.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
 )
 
 // startOnTerminal starts an action by hand on a pseudoterminal and waits until it asks for confirmation.

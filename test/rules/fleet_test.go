@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // forever is later than the end of any test.

@@ -16,7 +16,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcdops/etcdops/test/drilltest"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 const (

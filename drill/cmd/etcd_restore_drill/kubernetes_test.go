@@ -26,10 +26,10 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/test/child"
 	"github.com/etcdops/etcdops/test/drilltest"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/child"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // isolationScript is a shell script that runs a command in a network namespace and counts the outgoing

@@ -19,8 +19,8 @@ import (
 	"github.com/etcdops/etcdops/drill/internal/member"
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/test/drilltest"
-	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // runMainEnv is an environment variable that makes the test binary run main.

@@ -22,8 +22,8 @@ import (
 	"github.com/etcdops/etcdops/drill/internal/member"
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/test/drilltest"
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 func TestMain(m *testing.M) {

@@ -19,8 +19,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/alecthomas/units"
 
-	"github.com/etcdops/etcdops/test/child"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/child"
 )
 
 const help = `Run an etcd cluster with Kubernetes-like keys until Ctrl-C.

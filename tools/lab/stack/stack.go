@@ -23,8 +23,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcdops/etcdops/test/child"
-	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/child"
 )
 
 // These timeouts are generous because the machine may be busy.

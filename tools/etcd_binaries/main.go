@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // WriteConfig writes etcdops.yml to the lab's directory and returns the file's path. The file lists

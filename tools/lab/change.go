@@ -23,7 +23,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 // changeTimeout limits one attempt to transfer leadership or remove a member.

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // certificates holds a lab's CAs and client certificates. All certificate files are written to dir.

@@ -10,15 +10,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/test/need"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
 // TestDemo causes a flood and expects the alert to fire, the remediation to succeed, and the alert to resolve.
 func TestDemo(t *testing.T) {
-	root := filepath.Join("..", "..", "..")
-	_, err := stack.Tool(root, "prometheus")
-	need.Tool(t, err)
+	root := filepath.Join("..", "..")
+	if _, err := stack.Tool(root, "prometheus"); err != nil {
+		t.Fatal(err)
+	}
 
 	var out bytes.Buffer
 	f := &flags{root: root, after: time.Hour, events: 21_000, once: true}

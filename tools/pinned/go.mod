@@ -1,6 +1,6 @@
 // This module is separate because Prometheus requires newer versions of gRPC and of the cloud SDKs
 // than the ones that etcdops is built with.
-module github.com/etcdops/etcdops/tools
+module github.com/etcdops/etcdops/tools/pinned
 
 go 1.26.7
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command manifests renders the plain manifests in deploy/kubernetes from the Helm chart.
+// Command chart_manifests renders the plain manifests in deploy/kubernetes from the Helm chart.
 //
 //	manifests CHART DIR
 package main

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command readme prints the README for a Helm chart. The README consists of the examples in ci/ and a
+// Command chart_readme prints the README for a Helm chart. The README consists of the examples in ci/ and a
 // table of the values with their comments.
 //
 //	readme CHART

@@ -3,7 +3,7 @@
 // Command docgen generates metrics.md and configuration.md from the metric definitions and
 // configuration types that the binaries use. Run it from the root of the repository:
 //
-//	go run ./cmd/internal/docgen docs
+//	go run ./tools/docgen docs
 package main
 
 import (

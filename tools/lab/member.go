@@ -18,8 +18,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/etcdops/etcdops/test/child"
-	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/child"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
 // Member is one member of a lab.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // token authenticates Alertmanager to the remediator.

@@ -9,13 +9,13 @@ import (
 
 // TestPagesAreUpToDate fails if a committed page differs from what docgen generates.
 func TestPagesAreUpToDate(t *testing.T) {
-	pages, err := render("../../../internal/config")
+	pages, err := render("../../internal/config")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for name, text := range pages {
-		committed, err := os.ReadFile("../../../docs/" + name)
+		committed, err := os.ReadFile("../../docs/" + name)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,8 +19,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcdops/etcdops/test/etcdbin"
-	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/tools/lab/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 )
 
 // startTimeout is how long new members may take to elect a leader, even on a busy machine.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package etcdflags declares the --etcd.* flags that etcd_exporter and etcd_remediator share.
-package etcdflags
+package cli
 
 import (
 	"errors"
@@ -13,9 +12,9 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Add declares each --etcd.* flag by calling the flag function. The parsed values are stored in c.
+// AddEtcdFlags declares each --etcd.* flag by calling the flag function. The parsed values are stored in c.
 // --etcd.endpoints has no default, and --etcd.discover defaults to the current value of c.Discover.
-func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
+func AddEtcdFlags(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 	discoverDefault := "off"
 	if c.Discover {
 		discoverDefault = "on; disable with --no-etcd.discover"
