@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package disk reports the size and free space of file systems.
+// Package disk reports the free space of file systems, and reads files from those that may hang.
 package disk
 
 import "golang.org/x/sys/unix"
