@@ -62,7 +62,6 @@ func All() []Spec {
 		keyspaceCollector(),
 		backupCollector(),
 		hashCollector(),
-		writersCollector(),
 	}
 }
 

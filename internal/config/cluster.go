@@ -43,7 +43,7 @@ type Cluster struct {
 	// API server's client certificate, if those files exist.
 	KubeadmManifest string `yaml:"kubeadm_manifest" type:"file"`
 	// Whether an exporter runs next to every member, as in a DaemonSet. Every exporter checks all endpoints, but only
-	// one exporter runs the `keyspace`, `hash`, and `writers` collectors, and `/sd/native` lists only the local
+	// one exporter runs the `keyspace` and `hash` collectors, and `/sd/native` lists only the local
 	// member. The local member is taken from `kubeadm_manifest` if that is set, and is otherwise the first entry in
 	// `endpoints`. The remediator ignores this field.
 	ExporterPerMember bool `yaml:"exporter_per_member"`

@@ -52,10 +52,3 @@ func (c *Count) add(other Count) {
 	c.Unchanged += other.Unchanged
 	c.Bytes += other.Bytes
 }
-
-// Rate is the write rate for one combination of writer and resource.
-type Rate struct {
-	Writer    string
-	Resource  string
-	PerSecond float64
-}

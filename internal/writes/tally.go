@@ -246,32 +246,6 @@ func (t *tally) elapsed() time.Duration {
 	return t.stopped.Sub(t.started)
 }
 
-func (t *tally) rates() []Rate {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	writes := map[Rate]int{} // by writer and resource; PerSecond is not set in the keys
-	for entry, n := range t.touches {
-		writes[Rate{Writer: entry.writer, Resource: entry.resource}] += n
-	}
-
-	var rates []Rate
-	seconds := t.elapsed().Seconds()
-	for rate, n := range writes {
-		rate.PerSecond = float64(n) / seconds
-		rates = append(rates, rate)
-	}
-
-	slices.SortFunc(rates, func(a, b Rate) int {
-		return cmp.Or(
-			cmp.Compare(b.PerSecond, a.PerSecond),
-			cmp.Compare(a.Writer, b.Writer),
-			cmp.Compare(a.Resource, b.Resource),
-		)
-	})
-	return rates
-}
-
 func (t *tally) summary(maxRows int) Summary {
 	t.mu.Lock()
 	defer t.mu.Unlock()

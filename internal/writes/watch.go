@@ -142,9 +142,6 @@ func (w *Watcher) Wait() error {
 // Summary returns the counts so far, with at most maxRows rows in each table.
 func (w *Watcher) Summary(maxRows int) Summary { return w.tally.summary(maxRows) }
 
-// Rates returns the write rate of each combination of writer and resource, highest first.
-func (w *Watcher) Rates() []Rate { return w.tally.rates() }
-
 func (m member) currentStatus(ctx context.Context) (etcd.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()

@@ -328,8 +328,8 @@ func TestRates(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if rates := w.Rates(); len(rates) != 1 || rates[0].PerSecond != 1 {
-			t.Errorf("got %+v, want one write per second", rates)
+		if s := w.Summary(1); float64(s.Total.Writes) != s.Seconds {
+			t.Errorf("got %+v, want one write per second", s)
 		}
 	})
 }

@@ -189,12 +189,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The etcd key count is unusually high.',
-      description: (
-        'Cluster %(clusterName)s has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected'
-        + '{{ with printf `topk(1, etcdops_keyspace_writes_per_second{%(clusterLabel)s=%%q, resource=~%%q, %(exporterSelector)s})` '
-        + '$labels.%(clusterLabel)s (print `\\Q` $labels.group `\\E(/.+)?`) | query }}'
-        + '. The most active writer is {{ . | first | label "writer" }}{{ end }}.'
-      ) % config,
+      description: 'Cluster %(clusterName)s has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected.' % config,
     },
   },
   {

@@ -615,19 +615,6 @@ function(config, d)
     ) + d.stacked + { timeFrom: '12w' },
   ];
 
-  local writers = [d.graph(
-    title='Writers',
-    description='The eight combinations of writer and resource with the highest write rates.',
-    queries=[{
-      legend: '{{writer}}: {{resource}}',
-      expr: q.top('max by (writer, resource) (etcdops_keyspace_writes_per_second{%(chosen)s, %(exporterSelector)s})' % q),
-    }],
-    unit='wps',
-    empty='needs --collector.writers',
-    width=24,
-    height=8,
-  )];
-
   d.dashboard(
     uid='etcdops-details',
     title='Details',
@@ -657,6 +644,5 @@ function(config, d)
       d.row('Memory, CPU, and file descriptors', process),
       d.row('Endpoints and certificates (with the exporter)', endpoints),
       d.row('Backups (with a backup store)', backups),
-      d.row('Writers (with --collector.writers)', writers),
     ],
   )

@@ -123,8 +123,6 @@ tests:
     input_series:
       - {series: 'etcdops_keyspace_group_keys{job="etcd_cluster",cluster="prod",instance="x",prefix="/registry/",group="wgpolicyk8s.io"}', values: '2000x60 2000+4000x30'}
       - {series: 'etcdops_keyspace_group_keys{job="etcd_cluster",cluster="prod",instance="x",prefix="/registry/",group="pods"}', values: '9000x400'}
-      - {series: 'etcdops_keyspace_writes_per_second{job="etcd_cluster",cluster="prod",instance="x",writer="reports-controller",resource="wgpolicyk8s.io/policyreports"}', values: '30x400'}
-      - {series: 'etcdops_keyspace_writes_per_second{job="etcd_cluster",cluster="prod",instance="x",writer="kubelet",resource="pods"}', values: '90x400'}
       - {series: 'etcdops_keyspace_group_keys{job="etcd_cluster",cluster="dev",instance="x",prefix="/registry/",group="events"}', values: '30000x400'}
       - {series: 'etcdops_keyspace_group_keys{job="etcd_cluster",cluster="dev",instance="x",prefix="/registry/events/",group="default"}', values: '150000x400'}
       - {series: 'etcdops_keyspace_group_keys{job="etcd_cluster",cluster="test",instance="x",prefix="/registry/",group="events"}', values: '150000x400'}
@@ -143,7 +141,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', group: 'wgpolicyk8s.io', source: 'exporter'}
             exp_annotations:
               summary: The etcd key count is unusually high.
-              description: 'Cluster prod has 54k keys in the wgpolicyk8s.io group, far more than expected. The most active writer is reports-controller.'
+              description: 'Cluster prod has 54k keys in the wgpolicyk8s.io group, far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
           - exp_labels: {severity: 'warning', cluster: 'test', group: 'events', source: 'exporter'}
             exp_annotations:

@@ -23,7 +23,6 @@ var mayBeEmpty = map[string]string{
 	"details/Request duration C":    "no API server",
 	"details/Request duration B":    "no --metrics=extensive",
 	"details/Memory B":              "no memory limit",
-	"details/Writers A":             "the collector is disabled",
 	"details/Members F":             "no fsync; see test/dashboards",
 	"details/Disk: WAL fsync A":     "no fsync; see test/dashboards",
 	"details/Round trip to peers A": "too rare for the scaled ranges; see test/dashboards",

@@ -41,7 +41,7 @@ func TestExporterPerMember(t *testing.T) {
 `, m.ClientURL(), l.CAFile(), l.ClientCert(), l.ClientKey(), t.TempDir()))
 
 		config = "--config.file=" + dir + "/etcdops.yml"
-		exporters = append(exporters, startExporter(t, config, "--collector.hash", "--collector.writers"))
+		exporters = append(exporters, startExporter(t, config, "--collector.hash"))
 	}
 
 	// onlyOneCounts returns a check that exporters[chosen] is the only exporter that counts keys.
@@ -57,7 +57,6 @@ func TestExporterPerMember(t *testing.T) {
 						"keyspace_scan_success none",
 						`exporter_collector_success{collector="keyspace"} none`,
 						`exporter_collector_success{collector="hash"} none`,
-						`exporter_collector_success{collector="writers"} none`,
 					}
 					page = "the exporter for member "
 				}

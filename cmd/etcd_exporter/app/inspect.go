@@ -121,7 +121,7 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 }
 
 // inspectionCollectors returns the collectors that an inspection runs. Only clock and keyspace can be disabled.
-// The hash and writers collectors would take too long, checkStore replaces the backup collector, and the
+// The hash collector would take too long, checkStore replaces the backup collector, and the
 // observation already has the health and compaction data.
 func inspectionCollectors(enabled []string) []string {
 	names := []string{"status", "members", "alarms", "tls"}

@@ -1980,7 +1980,7 @@ groups:
         record: "cluster_source_group:etcdops_keys:flood"
       - alert: "EtcdKeysFlood"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=%q, resource=~%q, })` $labels.cluster (print `\\Q` $labels.group `\\E(/.+)?`) | query }}. The most active writer is {{ . | first | label \"writer\" }}{{ end }}."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
           summary: "The etcd key count is unusually high."
         expr: |
