@@ -10,18 +10,14 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
-	"golang.org/x/term"
 
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/verifysnapshot"
 	"github.com/etcdops/etcdops/internal/cli"
 )
 
 const (
 	serveCommand  = "serve"
-	verifyCommand = "verify-snapshot"
 	statusCommand = "status"
-	topCommand    = "top"
 	reportCommand = "report"
 )
 
@@ -61,20 +57,8 @@ func (f *flags) addCommands() {
 		Default("15s").SetValue(cli.Duration("--timeout", &f.timeout))
 	addOutputFlag(status, &f.output)
 
-	verify := f.app.Command(verifyCommand, "Verify snapshot files. The exit status is 0 if all of them are valid.")
-	verify.Arg("FILE", "Snapshot files. Compressed files are unpacked in $TMPDIR.").Required().StringsVar(&f.files)
-	addOutputFlag(verify, &f.output)
-	verify.Flag("contents", "Also show what takes up space in the snapshot, or what changed between two snapshots. "+
-		"(default: off)").BoolVar(&f.contents)
-
-	top := f.app.Command(topCommand,
-		"Show which keys are written most often, by resource, namespace, key, and event."+clusterLookupHelp)
-	top.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
-	top.Flag("for", "How long to watch. The watch stops early after receiving 1 GiB.").
-		Default("30s").SetValue(cli.Duration("--for", &f.top.Duration))
-	top.Flag("prefix", "Only watch keys with this prefix.").PlaceHolder("PREFIX").StringVar(&f.top.Prefix)
-	top.Flag("rows", "Number of rows per table.").Default("10").IntVar(&f.top.Rows)
-	addOutputFlag(top, &f.top.Output)
+	f.addVerifyCommand()
+	f.addTopCommand()
 
 	report := f.app.Command(reportCommand,
 		"Print a JSON diagnostic report to attach to an issue. It contains no secrets or key names."+clusterLookupHelp)
@@ -136,42 +120,6 @@ func (f *flags) showStatus(ctx context.Context, options app.Options, stdout, std
 	}
 }
 
-func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) int {
-	var progress io.Writer
-	if terminalFile(stderr) != nil {
-		progress = stderr
-	}
-
-	valid, err := verifysnapshot.Run(ctx, f.files, f.output, f.contents, stdout, progress)
-	if err != nil {
-		printError(stderr, err)
-	}
-	if err != nil || !valid {
-		return 1
-	}
-	return 0
-}
-
-func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
-	if f.top.Duration <= 0 || f.top.Rows < 1 {
-		fmt.Fprintln(stderr, "etcd_exporter: --for and --rows must be positive")
-		return 1
-	}
-
-	if file := terminalFile(stdout); file != nil && os.Getenv("TERM") != "dumb" {
-		f.top.TerminalSize = func() (columns, lines int) {
-			columns, lines, _ = term.GetSize(int(file.Fd()))
-			return columns, lines
-		}
-	}
-
-	if err := app.Top(ctx, f.target(), f.top, stdout, stderr); err != nil {
-		printError(stderr, err)
-		return 1
-	}
-	return 0
-}
-
 func (f *flags) printReport(ctx context.Context, options app.Options, stdout, stderr io.Writer) int {
 	if err := app.Report(ctx, options, f.target(), f.timeout, stdout); err != nil {
 		printError(stderr, err)
@@ -182,12 +130,4 @@ func (f *flags) printReport(ctx context.Context, options app.Options, stdout, st
 
 func printError(stderr io.Writer, err error) {
 	fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
-}
-
-// terminalFile returns w as a file if w is a terminal, and nil otherwise.
-func terminalFile(w io.Writer) *os.File {
-	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
-		return file
-	}
-	return nil
 }

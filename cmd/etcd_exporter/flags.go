@@ -18,10 +18,10 @@ import (
 
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/installation"
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/top"
 )
 
 const help = "A read-only Prometheus exporter for etcd clusters. It monitors database size, health, clock skew, " +

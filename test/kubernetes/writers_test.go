@@ -20,8 +20,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
-	"github.com/etcdops/etcdops/internal/writes"
+	"github.com/etcdops/etcdops/internal/top"
 	"github.com/etcdops/etcdops/tools/lab"
 )
 
@@ -48,7 +47,7 @@ func TestAPIServerWriters(t *testing.T) {
 		var out bytes.Buffer
 		shares := measureShares(written, func() { must(t, top.Run(t.Context(), cluster, options, &out)) })
 
-		var summary writes.Summary
+		var summary top.Summary
 		must(t, json.Unmarshal(out.Bytes(), &summary))
 		rows := summary.Tables[0].Rows
 		if len(rows) != len(written) {

@@ -9,8 +9,8 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/top"
 )
 
 // Top runs the top command: it watches the target's cluster and prints which keys are written most often.

@@ -12,12 +12,11 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/etcdops/etcdops/internal/display"
-	"github.com/etcdops/etcdops/internal/writes"
 )
 
 // formatSummary formats a summary as tables. The result contains only printable ASCII and newlines, even
 // though keys and errors can contain arbitrary bytes.
-func formatSummary(s writes.Summary) string {
+func formatSummary(s Summary) string {
 	var out strings.Builder
 	seconds := max(s.Seconds, 0.001) // avoid dividing by zero
 
@@ -49,7 +48,7 @@ func formatSummary(s writes.Summary) string {
 }
 
 // writeTable writes a table with tab-separated columns, converting its counts to rates.
-func writeTable(w io.Writer, table writes.Table, seconds float64) {
+func writeTable(w io.Writer, table Table, seconds float64) {
 	perSecond := func(n int) float64 { return float64(n) / seconds }
 
 	fmt.Fprintf(w, "\nWRITES/S\tNEW/S\tDELETED/S\tUNCHANGED/S\tBYTES/S\t  %s\n", strings.ToUpper(table.By))
@@ -75,7 +74,7 @@ func writeTable(w io.Writer, table writes.Table, seconds float64) {
 }
 
 // escape replaces everything except printable ASCII with Go escape sequences. Unlike display.Printable, it
-// keeps binary keys distinguishable. Each byte of the result is one column wide, as frame requires.
+// keeps binary keys distinguishable.
 func escape(s string) string {
 	quoted := strconv.QuoteToASCII(s)
 	escaped := quoted[1 : len(quoted)-1]          // remove the surrounding quotes

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package writes
+package top
 
 // Summary is the result of a watch. It is also the JSON output of etcd_exporter top.
 type Summary struct {

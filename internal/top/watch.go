@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package writes measures who is writing to an etcd cluster. It watches all changes for a limited time and
+// Package top implements the top command, which measures who is writing to an etcd cluster. It watches all changes for a limited time and
 // counts them by writer, Kubernetes resource, namespace, and key. Kubernetes events are also counted by
 // reason and by involved object.
 //
@@ -9,7 +9,7 @@
 //
 // A Watcher opens one watch on one member, preferably a follower. That member sends both the new and the
 // previous value with every change. To limit this traffic, the watch stops after receiving 1 GiB.
-package writes
+package top
 
 import (
 	"context"
@@ -128,9 +128,6 @@ func start(
 	}()
 	return w, nil
 }
-
-// Done returns a channel that is closed when the watch has stopped.
-func (w *Watcher) Done() <-chan struct{} { return w.done }
 
 // Wait blocks until the watch has stopped. It returns an error if etcd denied the watch or if no member was
 // being watched when the watch ended. Any writes counted before the error remain available.
