@@ -17,7 +17,7 @@ import (
 
 // Metrics exported by the backup collector.
 var (
-	BackupStoreUp = gauge(
+	backupStoreUp = gauge(
 		"backup_store_up",
 		"Whether the last attempt to list the backup store succeeded. The value is also 0 if reading a snapshot "+
 			"has stalled.",
@@ -29,12 +29,12 @@ var (
 			"could not be read completely.",
 		"store",
 	)
-	BackupInterval = gauge(
+	backupInterval = gauge(
 		"backup_interval_seconds",
 		"Configured interval between backups, in seconds.",
 		"store",
 	)
-	BackupTimestamp = gauge(
+	backupTimestamp = gauge(
 		"backup_timestamp_seconds",
 		"Unix time of the newest complete snapshot file. This is its modification time, or the time in its "+
 			"name if time_from_name is set.",
@@ -55,7 +55,7 @@ var (
 		"Size of the newest snapshot after decompression, in bytes.",
 		"store",
 	)
-	BackupVerified = gauge(
+	backupVerified = gauge(
 		"backup_verified",
 		"Whether the newest snapshot is intact and not known to be from another cluster. Absent until "+
 			"verification has produced a definite result.",
@@ -94,13 +94,13 @@ var (
 			"group labels match those of "+keyspaceGroupKeys.Name+".",
 		"store", "prefix", "group",
 	)
-	BackupProblem = gauge(
+	backupProblem = gauge(
 		"backup_problem",
 		"Problem or warning found in the backup store, with a constant value of 1. See docs/backups.md for the "+
 			"values of the reason label.",
 		"store", "reason",
 	)
-	BackupValidTimestamp = gauge(
+	backupValidTimestamp = gauge(
 		"backup_valid_timestamp_seconds",
 		"Unix time of the newest valid snapshot. If the exporter saw newer data in the cluster more than a "+
 			"minute (or one backup interval, if shorter) before the file was written, that earlier time is "+
@@ -113,19 +113,19 @@ var (
 			"verification is disabled. Absent unless it is newer than the last valid snapshot.",
 		"store",
 	)
-	DrillInterval = gauge(
+	drillInterval = gauge(
 		"backup_restore_drill_interval_seconds",
 		"Configured interval between restore drills, in seconds. Only present for stores with a "+
 			"drill_result_file.",
 		"store",
 	)
-	DrillSuccess = gauge(
+	drillSuccess = gauge(
 		"backup_restore_drill_success",
 		"Whether the last restore drill restored a snapshot from the store and passed all checks. A drill that "+
 			"was interrupted or could not run leaves the value unchanged.",
 		"store",
 	)
-	DrillTimestamp = gauge(
+	drillTimestamp = gauge(
 		"backup_restore_drill_timestamp_seconds",
 		"Unix time when the last restore drill finished.",
 		"store",
@@ -167,26 +167,26 @@ func backupCollector() Spec {
 			"snapshots are read once and compared with the cluster.",
 		EnabledByDefault: true,
 		Metrics: []*metric.Definition{
-			BackupStoreUp,
+			backupStoreUp,
 			backupFiles,
-			BackupInterval,
-			BackupTimestamp,
+			backupInterval,
+			backupTimestamp,
 			backupAge,
 			backupSizeBytes,
 			backupUncompressedSizeBytes,
-			BackupVerified,
+			backupVerified,
 			backupMatchesCluster,
 			backupVerifiedTimestamp,
 			backupRevision,
 			backupKeys,
 			backupLeases,
 			backupGroupBytes,
-			BackupProblem,
-			BackupValidTimestamp,
+			backupProblem,
+			backupValidTimestamp,
 			backupUnverifiedTimestamp,
-			DrillInterval,
-			DrillSuccess,
-			DrillTimestamp,
+			drillInterval,
+			drillSuccess,
+			drillTimestamp,
 			drillRecovery,
 			drillResources,
 			drillObjects,
@@ -252,31 +252,31 @@ func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.C
 // addStore adds a store's metrics. It returns an error if the store or its restore drill result could not be
 // read.
 func addStore(out *Output, store backup.Config, status backup.StoreStatus) error {
-	out.Add(BackupInterval, store.Interval.Seconds(), store.Name)
+	out.Add(backupInterval, store.Interval.Seconds(), store.Name)
 	if status.ListedAt.IsZero() { // the store has not been listed yet
 		return nil
 	}
 
-	out.AddBool(BackupStoreUp, status.Err == nil, store.Name)
+	out.AddBool(backupStoreUp, status.Err == nil, store.Name)
 	if status.FileCount > 0 || !status.Partial() { // an unreadable store must not look empty
 		out.Add(backupFiles, float64(status.FileCount), store.Name)
 	}
 	for _, problem := range status.Problems {
-		out.Add(BackupProblem, 1, store.Name, problem.Reason)
+		out.Add(backupProblem, 1, store.Name, problem.Reason)
 	}
 
 	if status.Newest != nil {
 		addNewestFile(out, store.Name, status.Newest)
 	}
 	if status.NewestValid != nil {
-		out.Add(BackupValidTimestamp, unixSeconds(status.NewestValid.Comparison.DataTime), store.Name)
+		out.Add(backupValidTimestamp, unixSeconds(status.NewestValid.Comparison.DataTime), store.Name)
 	}
 	if status.NewestUnverified != nil {
 		out.Add(backupUnverifiedTimestamp, unixSeconds(status.NewestUnverified.Time), store.Name)
 	}
 
 	if store.DrillResultFile != "" {
-		out.Add(DrillInterval, store.DrillInterval.Seconds(), store.Name)
+		out.Add(drillInterval, store.DrillInterval.Seconds(), store.Name)
 	}
 	if !status.Drill.Time.IsZero() {
 		addDrill(out, store.Name, status.Drill)
@@ -289,7 +289,7 @@ func addStore(out *Output, store backup.Config, status backup.StoreStatus) error
 }
 
 func addNewestFile(out *Output, store string, f *backup.File) {
-	out.Add(BackupTimestamp, unixSeconds(f.Time), store)
+	out.Add(backupTimestamp, unixSeconds(f.Time), store)
 	out.Add(backupAge, max(0, time.Since(f.Time).Seconds()), store)
 	if f.Size >= 0 { // negative if unknown
 		out.Add(backupSizeBytes, float64(f.Size), store)
@@ -301,7 +301,7 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 	}
 
 	if f.Valid() || f.Invalid() { // both are false if the file could not be fully verified
-		out.AddBool(BackupVerified, f.Valid(), store)
+		out.AddBool(backupVerified, f.Valid(), store)
 		out.Add(backupVerifiedTimestamp, unixSeconds(verification.At), store)
 	}
 	out.AddCondition(backupMatchesCluster, f.Comparison.SameCluster, store, "identity")
@@ -318,8 +318,8 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 }
 
 func addDrill(out *Output, store string, drill backup.DrillResult) {
-	out.AddBool(DrillSuccess, drill.Success, store)
-	out.Add(DrillTimestamp, unixSeconds(drill.Time), store)
+	out.AddBool(drillSuccess, drill.Success, store)
+	out.Add(drillTimestamp, unixSeconds(drill.Time), store)
 	out.Add(drillResources, float64(drill.Resources), store)
 	out.Add(drillObjects, float64(drill.Objects), store)
 

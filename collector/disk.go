@@ -36,7 +36,7 @@ func (d Disk) Name() string {
 func addDisks(out *Output, url, dataDir, walDir string) error {
 	data, dataErr := readDisk(dataDir)
 	if data != nil {
-		out.Add(EndpointDiskFreeBytes, data.Free, url)
+		out.Add(endpointDiskFreeBytes, data.Free, url)
 		out.Add(endpointDiskSizeBytes, data.Size, url)
 		out.Disks[url] = append(out.Disks[url], *data)
 	}

@@ -24,7 +24,7 @@ import (
 
 // Metrics exported by the keyspace collector.
 var (
-	KeyspaceKeys = gauge(
+	keyspaceKeys = gauge(
 		"keyspace_keys",
 		"Number of keys under the prefix. If etcd has keys but none of them match a configured prefix, their "+
 			"total is reported with an empty prefix label.",
@@ -52,7 +52,7 @@ var (
 		"Duration of the last complete key scan in seconds, including pauses between requests.",
 		"prefix",
 	)
-	KeyspaceScanSuccess = gauge(
+	keyspaceScanSuccess = gauge(
 		"keyspace_scan_success",
 		"Whether the latest key scan completed. If it did not, the other keyspace metrics keep the values of "+
 			"the last complete scan.",
@@ -86,12 +86,12 @@ func keyspaceCollector() Spec {
 		EnabledByDefault: true,
 		Expensive:        true,
 		Metrics: []*metric.Definition{
-			KeyspaceKeys,
+			keyspaceKeys,
 			keyspaceGroupKeys,
 			keyspaceGroups,
 			keyspaceScanTimestamp,
 			keyspaceScanDuration,
-			KeyspaceScanSuccess,
+			keyspaceScanSuccess,
 		},
 		New: newKeyspaceUpdate,
 	}
@@ -238,7 +238,7 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	}
 
 	prefix := keyspace.Label([]byte(c.Prefix))
-	out.AddBool(KeyspaceScanSuccess, c.Err == nil, prefix)
+	out.AddBool(keyspaceScanSuccess, c.Err == nil, prefix)
 	if c.FinishedAt.IsZero() { // no scan has completed yet
 		return c.Err
 	}
@@ -246,10 +246,10 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	out.Add(keyspaceScanTimestamp, unixSeconds(c.FinishedAt), prefix)
 	out.Add(keyspaceScanDuration, c.Took.Seconds(), prefix)
 
-	out.Add(KeyspaceKeys, float64(c.Keys), prefix)
+	out.Add(keyspaceKeys, float64(c.Keys), prefix)
 	if c.UnmatchedKeys > 0 {
 		// These keys are not grouped, because an unknown application's key names may be private.
-		out.Add(KeyspaceKeys, float64(c.UnmatchedKeys), "")
+		out.Add(keyspaceKeys, float64(c.UnmatchedKeys), "")
 	}
 
 	out.Add(keyspaceGroups, float64(c.TotalGroups), prefix)

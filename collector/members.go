@@ -20,12 +20,12 @@ var (
 			"been received, the configured endpoints count as voters.",
 		"role",
 	)
-	ClusterMembersUnstarted = gauge(
+	clusterMembersUnstarted = gauge(
 		"cluster_members_unstarted",
 		"Number of members that were added but have never started. An unstarted voter counts toward the "+
 			"quorum size but cannot vote.",
 	)
-	MemberInfo = gauge(
+	memberInfo = gauge(
 		"member_info",
 		"Information from the member list, with a constant value of 1. URLs are separated by commas, and the "+
 			"learner label is true or false.",
@@ -83,7 +83,7 @@ var (
 		"cluster_endpoints_unlisted",
 		"Number of endpoints served by a member that is not in the member list.",
 	)
-	ClusterMembersUnmonitored = gauge(
+	clusterMembersUnmonitored = gauge(
 		"cluster_members_unmonitored",
 		"Number of started members for which this exporter has no endpoint.",
 	)
@@ -96,8 +96,8 @@ func membersCollector() Spec {
 		EnabledByDefault: true,
 		Metrics: []*metric.Definition{
 			clusterMembers,
-			ClusterMembersUnstarted,
-			MemberInfo,
+			clusterMembersUnstarted,
+			memberInfo,
 			memberStarted,
 			memberHealthy,
 			clusterVotersHealthy,
@@ -108,7 +108,7 @@ func membersCollector() Spec {
 			clusterViews,
 			endpointView,
 			clusterEndpointsUnlisted,
-			ClusterMembersUnmonitored,
+			clusterMembersUnmonitored,
 		},
 		New: func(Deps) UpdateFunc { return updateMembers },
 	}
@@ -141,7 +141,7 @@ func addMembers(o *etcd.Observation, out *Output) {
 		id := etcd.FormatID(m.ID)
 		peerURLs := strings.Join(m.PeerURLs, ",")
 		clientURLs := strings.Join(m.ClientURLs, ",")
-		out.Add(MemberInfo, 1, id, m.Name, peerURLs, clientURLs, strconv.FormatBool(m.Learner))
+		out.Add(memberInfo, 1, id, m.Name, peerURLs, clientURLs, strconv.FormatBool(m.Learner))
 		out.AddBool(memberStarted, m.Started(), id, m.Name)
 
 		switch {
@@ -159,8 +159,8 @@ func addMembers(o *etcd.Observation, out *Output) {
 	}
 
 	out.Add(clusterMembers, float64(learners), "learner")
-	out.Add(ClusterMembersUnstarted, float64(unstarted))
-	out.Add(ClusterMembersUnmonitored, float64(unmonitored))
+	out.Add(clusterMembersUnstarted, float64(unstarted))
+	out.Add(clusterMembersUnmonitored, float64(unmonitored))
 }
 
 func addUnlistedEndpoints(o *etcd.Observation, out *Output) {

@@ -26,11 +26,6 @@ var (
 			"--shard=I/N, or 0 and 1 without that flag.",
 		"shard", "shards",
 	)
-	LastScrape = gauge(
-		"exporter_last_scrape_timestamp_seconds",
-		"Unix time of the last scrape by Prometheus, or 0 if there has been none since startup. Only requests "+
-			"to /metrics, /probe, or /native with the X-Prometheus-Scrape-Timeout-Seconds header are counted.",
-	)
 )
 
 // ProcessMetrics returns the metrics that are served at /metrics regardless of the number of clusters.
@@ -40,6 +35,5 @@ func ProcessMetrics() []*metric.Definition {
 		ReloadTimestamp,
 		ConfigValid,
 		ShardInfo,
-		LastScrape,
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 // Metrics about the exporter itself.
 var (
-	CollectorSuccess = gauge(
+	collectorSuccess = gauge(
 		"exporter_collector_success",
 		"Whether the collector succeeded. An endpoint that is down is not itself a failure, but some collectors "+
 			"fail if all endpoints are down. A value of 0 for collector=\"etcd\" means that the cluster was not "+
@@ -46,7 +46,7 @@ var (
 
 // ExporterMetrics returns the metrics that are added to every scrape of a cluster.
 func ExporterMetrics() []*metric.Definition {
-	return []*metric.Definition{CollectorSuccess, collectorDuration, rpcErrors}
+	return []*metric.Definition{collectorSuccess, collectorDuration, rpcErrors}
 }
 
 const (
@@ -247,7 +247,7 @@ func isSelected(name string, only []string) bool {
 
 // failedScrapeSamples returns the result of a scrape that could not observe the cluster.
 func failedScrapeSamples() samples {
-	return samples{CollectorSuccess.Sample(0, requestsCollector)}
+	return samples{collectorSuccess.Sample(0, requestsCollector)}
 }
 
 // Collect converts an existing observation to metrics. It runs the collectors named in only, or all enabled
@@ -281,7 +281,7 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 	// A filtered scrape reports success only for the collectors that it selected, and its partial results
 	// must not replace those on the status page.
 	if isUnfiltered := len(only) == 0; isUnfiltered {
-		out.AddBool(CollectorSuccess, true, requestsCollector)
+		out.AddBool(collectorSuccess, true, requestsCollector)
 		s.last.Store(new(out.Results)) // store a copy because a pointer into out would keep the samples alive
 	}
 	return out.samples
@@ -301,7 +301,7 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	}
 	s.logStateChange(c.Name, err)
 
-	out.AddBool(CollectorSuccess, err == nil, c.Name)
+	out.AddBool(collectorSuccess, err == nil, c.Name)
 	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
 }
 

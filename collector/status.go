@@ -12,13 +12,13 @@ import (
 
 // Metrics exported by the status collector.
 var (
-	EndpointUp = gauge(
+	endpointUp = gauge(
 		"endpoint_up",
 		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known "+
 			"endpoint.",
 		"url",
 	)
-	EndpointInfo = gauge(
+	endpointInfo = gauge(
 		"endpoint_info",
 		"Information about the member that serves the endpoint, with a constant value of 1. IDs are "+
 			"hexadecimal, as in etcdctl. The storage_version label is empty before etcd 3.6.",
@@ -75,7 +75,7 @@ var (
 		"Current keyspace revision of the member.",
 		"url",
 	)
-	EndpointFailure = gauge(
+	endpointFailure = gauge(
 		"endpoint_failure",
 		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
 			"defragmenting, tls, auth, dns, not_etcd (an etcd emulator such as kine), or other.",
@@ -87,7 +87,7 @@ var (
 			"issue label is an etcd issue number, CVE ID, or GHSA ID. The severity label is critical or warning.",
 		"url", "issue", "severity",
 	)
-	EndpointDiskFreeBytes = gauge(
+	endpointDiskFreeBytes = gauge(
 		"endpoint_disk_free_bytes",
 		"Free space on the file system that holds the member's data directory, in bytes. This metric requires "+
 			"a known data directory (see data_dirs) and is also exported while the member is down.",
@@ -124,8 +124,8 @@ func statusCollector() Spec {
 		Help:             "Status of each endpoint, from Maintenance.Status.",
 		EnabledByDefault: true,
 		Metrics: []*metric.Definition{
-			EndpointUp,
-			EndpointInfo,
+			endpointUp,
+			endpointInfo,
 			endpointDBSizeBytes,
 			endpointDBInUseBytes,
 			endpointDBQuotaBytes,
@@ -136,9 +136,9 @@ func statusCollector() Spec {
 			endpointRaftIndex,
 			endpointRaftAppliedIndex,
 			endpointRevision,
-			EndpointFailure,
+			endpointFailure,
 			endpointKnownIssue,
-			EndpointDiskFreeBytes,
+			endpointDiskFreeBytes,
 			endpointDiskSizeBytes,
 			endpointDiskFreeInodes,
 			endpointWALDiskFreeBytes,
@@ -159,9 +159,9 @@ func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 			errs = append(errs, err)
 		}
 
-		out.AddBool(EndpointUp, e.Up(), e.URL)
+		out.AddBool(endpointUp, e.Up(), e.URL)
 		if !e.Up() {
-			out.Add(EndpointFailure, 1, e.URL, string(e.FailureReason))
+			out.Add(endpointFailure, 1, e.URL, string(e.FailureReason))
 			continue
 		}
 
@@ -184,7 +184,7 @@ var errUnknownQuota = errors.New("cannot read the quota from /metrics: if etcd s
 func addStatus(out *Output, url, memberName string, s etcd.Status) {
 	memberID := etcd.FormatID(s.MemberID)
 	clusterID := etcd.FormatID(s.ClusterID)
-	out.Add(EndpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
+	out.Add(endpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
 	for _, issue := range etcd.KnownIssues(s.Version) {
 		out.Add(endpointKnownIssue, 1, url, issue.ID, issue.Severity)
 	}

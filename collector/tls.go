@@ -17,7 +17,7 @@ import (
 
 // Metrics exported by the tls collector.
 var (
-	CertificateNotAfter = gauge(
+	certificateNotAfter = gauge(
 		"certificate_not_after_timestamp_seconds",
 		"Unix time when the certificate expires. The role label is server, peer, client (the exporter's own), "+
 			"apiserver (kube-apiserver's client certificate), file (any other monitored file), or issuer (a CA). The "+
@@ -27,7 +27,7 @@ var (
 	certificateNotBefore = gauge(
 		"certificate_not_before_timestamp_seconds",
 		"Unix time when the certificate becomes valid. The labels match those of "+
-			CertificateNotAfter.Name+".",
+			certificateNotAfter.Name+".",
 		"role", "url", "subject",
 	)
 )
@@ -39,7 +39,7 @@ func tlsCollector() Spec {
 			"a failure), and files are read on every scrape.",
 		EnabledByDefault: true,
 		ObserveOptions:   etcd.WithCertificates,
-		Metrics:          []*metric.Definition{CertificateNotAfter, certificateNotBefore},
+		Metrics:          []*metric.Definition{certificateNotAfter, certificateNotBefore},
 		New: func(d Deps) UpdateFunc {
 			return func(o *etcd.Observation, out *Output) error { return updateTLS(o, out, d) }
 		},
@@ -89,7 +89,7 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	for _, c := range all {
 		subject := c.Subject.String()
-		out.Add(CertificateNotAfter, float64(c.NotAfter.Unix()), c.Role, c.URL, subject)
+		out.Add(certificateNotAfter, float64(c.NotAfter.Unix()), c.Role, c.URL, subject)
 		out.Add(certificateNotBefore, float64(c.NotBefore.Unix()), c.Role, c.URL, subject)
 	}
 

@@ -17,10 +17,10 @@ import (
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/installation"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/installation"
 	"github.com/etcdops/etcdops/internal/top"
 )
 

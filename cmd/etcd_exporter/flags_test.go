@@ -62,9 +62,8 @@ func TestBadCommandLines(t *testing.T) {
 
 		"--etcd.endpoints=https://a:1 --etcd.cert-file=/nonexistent": "set --etcd.key-file",
 
-		"check-installation --exporter=exporter:10379":           "--exporter",
-		"check-installation --node=10.0.0.1:10380":               "--node",
-		"check-installation --exporter.credentials=/nonexistent": "--exporter.credentials",
+		"check-installation --exporter=exporter:10379": "--exporter",
+		"check-installation":                           "nothing to check",
 	}
 
 	for args, want := range tests {

@@ -66,7 +66,6 @@ type server struct {
 
 	reloadSuccessful prometheus.Gauge
 	reloadTime       prometheus.Gauge
-	lastScrape       prometheus.Gauge
 }
 
 // Check loads and validates the exporter's configuration and the web server's configuration.
@@ -134,7 +133,6 @@ func newServer(o Options) *server {
 
 	s.reloadSuccessful = collector.ReloadSuccessful.NewGauge()
 	s.reloadTime = collector.ReloadTimestamp.NewGauge()
-	s.lastScrape = collector.LastScrape.NewGauge()
 	shard := collector.ShardInfo.NewGaugeVec()
 	shard.WithLabelValues(strconv.Itoa(o.Shard.index), strconv.Itoa(o.Shard.total())).Set(1)
 
@@ -144,7 +142,6 @@ func newServer(o Options) *server {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		s.reloadSuccessful,
 		s.reloadTime,
-		s.lastScrape,
 		shard,
 	)
 	return s

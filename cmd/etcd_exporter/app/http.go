@@ -31,9 +31,9 @@ const timeoutHeader = "X-Prometheus-Scrape-Timeout-Seconds"
 
 func (s *server) routes() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", s.recordScrape(s.metrics))
-	mux.HandleFunc("GET /probe", s.recordScrape(s.probe))
-	mux.HandleFunc("GET /native", s.recordScrape(s.nativeMetrics))
+	mux.HandleFunc("GET /metrics", s.metrics)
+	mux.HandleFunc("GET /probe", s.probe)
+	mux.HandleFunc("GET /native", s.nativeMetrics)
 	mux.HandleFunc("GET /sd", s.sd)
 	mux.HandleFunc("GET /sd/native", s.sdNative)
 
@@ -58,17 +58,6 @@ func (s *server) routes() http.Handler {
 	// Keep other websites from triggering a reload through an operator's browser. Clients that send
 	// neither Origin nor Sec-Fetch-Site, such as curl, are not affected.
 	return http.NewCrossOriginProtection().Handler(mux)
-}
-
-// recordScrape wraps a handler to record the time of the last request from Prometheus. Requests from
-// other clients do not count.
-func (s *server) recordScrape(next http.HandlerFunc) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(timeoutHeader) != "" {
-			s.lastScrape.SetToCurrentTime()
-		}
-		next(w, r)
-	}
 }
 
 func staticText(body string) http.HandlerFunc {

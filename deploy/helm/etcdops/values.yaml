@@ -189,7 +189,7 @@ dashboards:
 prometheus:
   # Scrape interval for the chart's scrape jobs.
   scrapeInterval: 30s
-  # In-cluster URL of Prometheus. If set, `helm test` also checks that the rules are loaded.
+  # In-cluster URL of Prometheus. If set, `helm test` also checks the scrapes and the rules.
   url: ""
 
 # Resources for prometheus-operator. If disabled, the chart prints the configuration to add manually.

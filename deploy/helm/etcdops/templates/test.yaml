@@ -32,9 +32,6 @@ spec:
         {{- end }}
         {{- if .Values.exporter.enabled }}
         - --exporter=https://{{ include "etcdops.host" (list . "exporter") }}:{{ .Values.exporter.port }}
-        {{- range include "etcdops.nodeAddresses" . | splitList " " | compact }}
-        - --node={{ . }}
-        {{- end }}
         {{- if .Values.exporter.metricsOnly }}
         - --metrics-only
         {{- end }}
