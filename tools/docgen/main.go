@@ -17,7 +17,7 @@ import (
 
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric/remediator"
+	"github.com/etcdops/etcdops/remediate/server"
 )
 
 //go:embed *.tmpl
@@ -68,7 +68,7 @@ func render(configDir string) (map[string]string, error) {
 			"Exporter":   collector.ExporterMetrics(),
 			"Process":    collector.ProcessMetrics(),
 			"Issues":     etcd.Issues(),
-			"Remediator": remediator.All(),
+			"Remediator": server.Metrics(),
 		},
 	}
 
