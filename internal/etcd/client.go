@@ -24,6 +24,11 @@ const (
 	// limits a request, and therefore a value, to 1.5 MiB.
 	maxRangeBytes = 16 << 20
 
+	// maxResponseFields limits the number of entries, such as members or alarms, in a gRPC response.
+	maxResponseFields = 10_000
+	// maxRangeFields replaces maxResponseFields for watches and for reads without a limit.
+	maxRangeFields = 250_000
+
 	requestTimeout = 10 * time.Second
 	// hashTimeout applies to HashKV, which reads the whole database (1.9 GB took 7 s).
 	hashTimeout = 2 * time.Minute

@@ -18,6 +18,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 )
 
 // handshakeTimeout is how long a new connection may go without data from the server before it is replaced.
@@ -126,13 +128,44 @@ func limitRequest(
 	ctx context.Context, method string, request, response any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
-	limit := maxResponseBytes
+	maxBytes, maxFields := maxResponseBytes, maxResponseFields
 	if r, ok := request.(*pb.RangeRequest); ok && !r.GetCountOnly() {
-		limit = maxRangeBytes
+		maxBytes, maxFields = maxRangeBytes, maxRangeFields
+		if r.GetLimit() > 0 {
+			const otherFields = 10 // header, more, count, and any that a later version adds
+			maxFields = int(r.GetLimit()) + otherFields
+		}
 	}
 
-	options = append(options, grpc.WaitForReady(false), grpc.MaxCallRecvMsgSize(limit))
+	options = append(options,
+		grpc.WaitForReady(false), grpc.MaxCallRecvMsgSize(maxBytes), grpc.ForceCodec(countingCodec{maxFields}))
 	return invoke(ctx, method, request, response, conn, options...)
+}
+
+// countingCodec is a gRPC codec that counts the fields of a response before it decodes them. A limit on bytes
+// is not enough, because an empty key takes 2 bytes in a response but 200 in memory.
+type countingCodec struct{ maxFields int }
+
+// Name is empty so that the content type remains application/grpc.
+func (countingCodec) Name() string { return "" }
+
+func (countingCodec) Marshal(request any) ([]byte, error) {
+	return proto.Marshal(request.(proto.Message))
+}
+
+func (c countingCodec) Unmarshal(data []byte, response any) error {
+	for rest, fields := data, 0; len(rest) > 0; fields++ {
+		if fields == c.maxFields {
+			return fmt.Errorf("the response has more than %d entries", c.maxFields)
+		}
+
+		_, _, length := protowire.ConsumeField(rest)
+		if length < 0 {
+			return protowire.ParseError(length)
+		}
+		rest = rest[length:]
+	}
+	return proto.Unmarshal(data, response.(proto.Message))
 }
 
 // monitoredConn is a net.Conn that updates owner.lastReceived whenever data arrives.
@@ -227,7 +260,7 @@ func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
 	cfg := clientConfig(urls, s, c.dialAddress)
 	cfg.Username = c.cfg.Auth.Username
 	cfg.Password = s.password
-	cfg.MaxCallRecvMsgSize = maxRangeBytes
+	cfg.MaxCallRecvMsgSize = maxResponseBytes
 	cfg.DialTimeout = 5 * time.Second
 	cfg.DialKeepAliveTime = 5 * time.Second
 	cfg.DialKeepAliveTimeout = 5 * time.Second

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -50,6 +51,7 @@ type fakeServer struct {
 	calls        map[string]int
 	hook         func(ctx context.Context, method string) error // runs first; an error replaces the response
 	members      []*pb.Member
+	keys         []*mvccpb.KeyValue               // returned by Range, whatever the request
 	watch        func(pb.Watch_WatchServer) error // handles watch streams
 	tokensIssued int
 	certAuth     bool // the client certificate names a user, so no token is needed
@@ -178,7 +180,10 @@ func (f *fakeServer) MemberList(context.Context, *pb.MemberListRequest) (*pb.Mem
 }
 
 func (f *fakeServer) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
-	return &pb.RangeResponse{Header: f.header()}, nil
+	f.mu.Lock()
+	keys := f.keys
+	f.mu.Unlock()
+	return &pb.RangeResponse{Header: f.header(), Kvs: keys}, nil
 }
 
 func (f *fakeServer) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {

@@ -8,12 +8,14 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/etcdops/etcdops/internal/config"
 )
@@ -116,6 +118,42 @@ func TestMemberListIsBounded(t *testing.T) {
 	})
 	if _, err := client.MemberList(t.Context()); Classify(err) != ReasonOther {
 		t.Errorf("oversized response: %v", err)
+	}
+}
+
+// Empty keys fit within the size limit of a response, but take a hundred times as much memory.
+func TestNumberOfKeysIsBounded(t *testing.T) {
+	server := startFake(t, nil)
+	client := newTestClient(t, config.Cluster{}, server.url())
+
+	emptyKeys := func(n int) []*mvccpb.KeyValue { return slices.Repeat([]*mvccpb.KeyValue{{}}, n) }
+	longKeys := slices.Repeat([]*mvccpb.KeyValue{{Key: make([]byte, 100<<10)}}, 100)
+	for name, test := range map[string]struct {
+		request RangeRequest
+		keys    []*mvccpb.KeyValue
+		wantErr bool
+	}{
+		"full page of long keys": {request: RangeRequest{KeysOnly: true, Limit: 100}, keys: longKeys},
+		"no limit":               {keys: emptyKeys(2 * maxResponseFields)},
+		"more than the limit":    {request: RangeRequest{KeysOnly: true, Limit: 1}, keys: emptyKeys(100), wantErr: true},
+		"too many without limit": {keys: emptyKeys(maxRangeFields + 1), wantErr: true},
+		"keys in a count":        {request: RangeRequest{CountOnly: true}, keys: emptyKeys(maxResponseFields + 1), wantErr: true},
+	} {
+		server.set(func() { server.keys = test.keys })
+		if _, err := client.Range(t.Context(), test.request); (err != nil) != test.wantErr {
+			t.Errorf("%s: got error %v, want an error: %t", name, err, test.wantErr)
+		}
+	}
+
+	server.watch = func(stream pb.Watch_WatchServer) error {
+		if err := confirmWatch(stream); err != nil {
+			return err
+		}
+		return stream.Send(&pb.WatchResponse{Events: slices.Repeat([]*mvccpb.Event{{}}, maxRangeFields+1)})
+	}
+	err := client.Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return errStopWatch })
+	if err == nil || !strings.Contains(err.Error(), "entries") {
+		t.Errorf("watch: got %v, want an error about the number of entries", err)
 	}
 }
 

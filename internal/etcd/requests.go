@@ -236,7 +236,8 @@ func newWatchBatch(r *pb.WatchResponse) WatchBatch {
 // would make a member that is down look idle.
 func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreateRequest) (pb.Watch_WatchClient, error) {
 	const maxEventBytes = 2 * maxRangeBytes // an event contains both the old and the new value
-	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxEventBytes))
+	stream, err := pb.NewWatchClient(conn).Watch(ctx,
+		grpc.MaxCallRecvMsgSize(maxEventBytes), grpc.ForceCodec(countingCodec{maxRangeFields}))
 	if err != nil {
 		return nil, err
 	}
