@@ -131,9 +131,9 @@ func (c *Cluster) Client(endpoint string) *Client {
 	return c.clients[endpoint]
 }
 
-// Metrics fetches an endpoint's /metrics, with encoding as the Accept-Encoding header. The caller must
-// close the response body. Reading more than 32 MiB from the body fails.
-func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http.Response, error) {
+// Metrics fetches an endpoint's /metrics. The caller must close the response body. Reading more than 32 MiB
+// from the body fails.
+func (c *Cluster) Metrics(ctx context.Context, endpoint string) (*http.Response, error) {
 	client := c.Client(endpoint)
 	if client == nil {
 		return nil, c.unknownEndpoint(endpoint)
@@ -141,7 +141,7 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 
 	c.reloadSecrets()
 	client.keepMetricsConn.Store(true)
-	resp, _, err := client.metrics(ctx, encoding)
+	resp, _, err := client.metrics(ctx)
 	return resp, err
 }
 

@@ -50,7 +50,7 @@ func (d *dialer) httpClient() *http.Client {
 			MaxResponseHeaderBytes: maxHeaderBytes,
 			MaxConnsPerHost:        1,
 			IdleConnTimeout:        2 * time.Minute,
-			DisableCompression:     true, // the caller sets Accept-Encoding
+			DisableCompression:     true, // maxMetricsBytes must count the bytes that a reader gets
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -76,7 +76,7 @@ func (c *Client) closeIdleHTTP() {
 
 // ServerTime reads the member's clock from the Date header of an HTTP response.
 func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
-	resp, clock, err := c.sendHTTP(ctx, c.clockHTTP, http.MethodHead, clockPath, "")
+	resp, clock, err := c.sendHTTP(ctx, c.clockHTTP, http.MethodHead, clockPath)
 	if err != nil {
 		return clock, err
 	}
@@ -86,8 +86,8 @@ func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
 }
 
 // metrics requests the endpoint's own /metrics.
-func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, ServerTime, error) {
-	resp, clock, err := c.sendHTTP(ctx, c.metricsHTTP, http.MethodGet, "/metrics", encoding)
+func (c *Client) metrics(ctx context.Context) (*http.Response, ServerTime, error) {
+	resp, clock, err := c.sendHTTP(ctx, c.metricsHTTP, http.MethodGet, "/metrics")
 	if err != nil {
 		return nil, clock, fmt.Errorf("fetch metrics from %s: %w", c.dialer.url, err)
 	}
@@ -98,6 +98,11 @@ func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, 
 		return nil, clock, fmt.Errorf(
 			"fetch metrics from %s: %s/metrics returned %q with content type %.40q instead of metrics",
 			c.dialer.url, c.httpURL, resp.Status, contentType)
+	}
+
+	if encoding := resp.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
+		_ = resp.Body.Close()
+		return nil, clock, fmt.Errorf("fetch metrics from %s: the response has the unrequested encoding %.40q", c.dialer.url, encoding)
 	}
 
 	resp.Body = http.MaxBytesReader(nil, resp.Body, maxMetricsBytes)
@@ -156,7 +161,7 @@ func (c *Client) isDefragmenting(ctx context.Context) bool {
 // readMetrics reads the named unlabeled metrics from the endpoint's /metrics. It fails if the first named
 // metric is missing. The other metrics are optional.
 func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]float64, ServerTime, error) {
-	resp, clock, err := c.metrics(ctx, "")
+	resp, clock, err := c.metrics(ctx)
 	if err != nil {
 		return nil, clock, err
 	}
@@ -197,9 +202,7 @@ func parseMetricValue(text string) (value float64, ok bool) {
 
 // sendHTTP sends an HTTP request and reads the member's clock from the response. ServerTime.Sent is
 // recorded after the handshake because a shorter round trip makes the reading more precise.
-func (c *Client) sendHTTP(
-	ctx context.Context, client *http.Client, method, path, encoding string,
-) (*http.Response, ServerTime, error) {
+func (c *Client) sendHTTP(ctx context.Context, client *http.Client, method, path string) (*http.Response, ServerTime, error) {
 	c.mu.Lock()
 	closed := c.closed
 	c.mu.Unlock()
@@ -216,9 +219,6 @@ func (c *Client) sendHTTP(
 	req, err := http.NewRequestWithContext(ctx, method, c.httpURL+path, nil)
 	if err != nil {
 		return nil, ServerTime{}, err
-	}
-	if encoding != "" {
-		req.Header.Set("Accept-Encoding", encoding)
 	}
 	req.Header.Set("User-Agent", "etcdops")
 

@@ -70,6 +70,18 @@ func TestMetricsURL(t *testing.T) {
 	}
 }
 
+// The size limit would count only the compressed bytes of a response that a scraper then decompresses.
+func TestCompressedMetricsAreRejected(t *testing.T) {
+	client := clientForHandler(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain")
+		w.Header().Set("Content-Encoding", "gzip")
+	})
+
+	if _, err := client.cluster.Metrics(t.Context(), client.dialer.url); err == nil {
+		t.Error("a compressed response was accepted")
+	}
+}
+
 func TestQuota(t *testing.T) {
 	for name, test := range map[string]struct {
 		body    string

@@ -44,7 +44,7 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.timeout(r))
 	defer cancel()
 
-	resp, err := c.monitor.etcd.Metrics(ctx, endpoint, r.Header.Get("Accept-Encoding"))
+	resp, err := c.monitor.etcd.Metrics(ctx, endpoint)
 	if err != nil {
 		code := http.StatusBadGateway
 		if errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
@@ -58,9 +58,6 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	header.Set("X-Content-Type-Options", "nosniff")
-	if encoding := resp.Header.Get("Content-Encoding"); encoding != "" {
-		header.Set("Content-Encoding", encoding)
-	}
 
 	// A client that stops reading must not keep its connection forever.
 	if deadline, ok := ctx.Deadline(); ok {
