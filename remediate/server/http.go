@@ -50,7 +50,7 @@ func (s *server) newHTTPServer() *http.Server {
 		ReadTimeout:       30 * time.Second,
 		WriteTimeout:      time.Minute,
 		IdleTimeout:       5 * time.Minute,
-		MaxHeaderBytes:    64 << 10,
+		MaxHeaderBytes:    8 << 10, // parsed before authentication, and tiny headers take 20 times their size
 	}
 }
 

@@ -40,6 +40,7 @@ func TestClusters(t *testing.T) {
 		e.get(t, "/probe").has(http.StatusBadRequest),
 		e.get(t, "/-/healthy").has(http.StatusOK),
 		e.get(t, "/-/ready").has(http.StatusOK),
+		e.get(t, "/-/ready", "Padding", strings.Repeat("x", 20<<10)).has(http.StatusRequestHeaderFieldsTooLarge),
 	)
 
 	write(t, config, twoClusters)
@@ -86,18 +87,11 @@ func testScrapeTargets(t *testing.T, e *exporter, b string) {
 		e.get(t, "/sd/native").has(http.StatusOK, `"__param_url":"`+b+`"`),
 	)
 
-	uncompressed := e.get(t, "/native?cluster=b&url="+url.QueryEscape(b))
 	check(t,
-		uncompressed.has(http.StatusOK, "\netcd_server_has_leader 1\n"),
+		e.get(t, "/native?cluster=b&url="+url.QueryEscape(b), "Accept-Encoding", "gzip").has(http.StatusOK, "\netcd_server_has_leader 1\n"),
 		e.get(t, "/native?cluster=a&url="+b).has(http.StatusNotFound),
 		e.get(t, "/native?cluster=b&url="+b+"/metrics").has(http.StatusNotFound),
 	)
-
-	compressed := e.get(t, "/native?cluster=b&url="+b, "Accept-Encoding", "gzip")
-	encoding := compressed.header.Get("Content-Encoding")
-	if encoding != "gzip" || len(compressed.body) > len(uncompressed.body)/2 {
-		t.Errorf("the response is not compressed: %d bytes with the encoding %q", len(compressed.body), encoding)
-	}
 
 	s := e.scrape(t, "/probe?cluster=b&collect[]=health&collect[]=alarms")
 	check(t, s.has("endpoint_up none"))

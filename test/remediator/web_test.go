@@ -62,6 +62,7 @@ func TestBearerToken(t *testing.T) {
 	s.expectStatus(401, post, alert, bearer("another-token"))
 	s.expectStatus(403, post, alert, bearer(token), "Origin: https://elsewhere.example")
 	s.expectStatus(405, "GET "+webhookPath, "", bearer(token))
+	s.expectStatus(431, post, "", "Padding: "+strings.Repeat("x", 20<<10))
 	s.expectStatus(413, post, strings.Repeat("x", 1<<20+1), bearer(token))
 	for _, malformed := range []string{"{", "{}", s.notification("burning", fragmentedAlert)} {
 		s.expectStatus(400, post, malformed, bearer(token))
