@@ -4,11 +4,11 @@ package top
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
@@ -33,27 +33,20 @@ const (
 	byEventObject
 )
 
-// tally counts the changes that a watch delivers. It is safe for concurrent use.
+// tally counts the changes that a watch delivers.
 type tally struct {
-	mu           sync.Mutex
-	started      time.Time
-	stopped      time.Time // zero while the watch is running
-	endpoint     string
-	nextRevision int64 // the first revision that has not been counted
+	Summary // without Seconds and Tables
 
-	receivedBytes int
-	total         Count
-	encrypted     int
-	tables        []*tableCounter
-	touches       map[writerTarget]int // number of writes
-	notes         []string
+	started      time.Time
+	nextRevision int64 // the first revision that has not been counted
+	tables       []*tableCounter
+	touches      map[writerTarget]int // number of writes
 }
 
 // writerTarget pairs a writer with something that it wrote to.
 type writerTarget struct {
-	writer   string
-	resource string
-	target   string // resource, subresource, and namespace, such as "pods/status in default"
+	writer string
+	target string // resource, subresource, and namespace, such as "pods/status in default"
 }
 
 // newTally returns a tally that counts the changes after the given revision.
@@ -74,68 +67,38 @@ func newTally(revision int64) *tally {
 	}
 }
 
-func (t *tally) stop() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	t.stopped = time.Now()
-}
-
-// resume records the endpoint that is about to be watched and returns the revision to start from.
-func (t *tally) resume(endpoint string) int64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	t.endpoint = endpoint
-	return t.nextRevision
-}
-
-func (t *tally) hasCounted(revision int64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	return revision < t.nextRevision
-}
-
 // skipTo resumes counting after the given revision and adds a note that a compaction caused the gap.
 func (t *tally) skipTo(revision int64) {
-	t.mu.Lock()
-	firstSkipped := t.nextRevision
+	t.notef("skipped revisions %d to %d because a compaction overtook the watch", t.nextRevision, revision)
 	t.nextRevision = max(t.nextRevision, revision+1)
-	t.mu.Unlock()
-
-	t.notef("skipped revisions %d to %d because a compaction overtook the watch", firstSkipped, revision)
 }
 
 // notef adds a timestamped note to the summary. Only the last maxNotes notes are kept.
 func (t *tally) notef(format string, args ...any) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
 	timestamp := time.Now().Format(time.TimeOnly)
-	t.notes = append(t.notes, timestamp+" "+fmt.Sprintf(format, args...))
-	if len(t.notes) > maxNotes {
-		t.notes = t.notes[1:]
+	t.Notes = append(t.Notes, timestamp+" "+fmt.Sprintf(format, args...))
+	if len(t.Notes) > maxNotes {
+		t.Notes = t.Notes[1:]
 	}
 }
 
-// add counts a batch of changes and returns the number of bytes received so far.
-func (t *tally) add(batch etcd.WatchBatch) int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+// add counts a batch of changes until ctx is canceled.
+func (t *tally) add(ctx context.Context, batch etcd.WatchBatch) {
+	t.ReceivedBytes += batch.Bytes
 
 	for _, kv := range batch.Keys {
+		if ctx.Err() != nil {
+			return
+		}
+
 		t.addChange(kv)
 		// A large transaction arrives in fragments. If the watch fails between two fragments, the rest of
 		// the transaction is not counted.
 		t.nextRevision = max(t.nextRevision, kv.ModRevision+1)
 	}
-
-	t.receivedBytes += batch.Bytes
-	return t.receivedBytes
 }
 
-// addChange counts one put or delete. The caller must hold t.mu.
+// addChange counts one put or delete.
 func (t *tally) addChange(kv etcd.KeyValue) {
 	write := kubernetes.AttributeWrite(kubernetes.Change{
 		Value:    kv.Value,
@@ -147,9 +110,9 @@ func (t *tally) addChange(kv etcd.KeyValue) {
 	writer := writerName(write, key)
 	count := countOf(kv, write)
 
-	t.total.add(count)
+	t.Total.add(count)
 	if write.UnknownReason == kubernetes.Encrypted {
-		t.encrypted++
+		t.Encrypted++
 	}
 
 	t.addTouch(writer, key, write.Subresource)
@@ -205,7 +168,7 @@ func joinNonEmpty(parts ...string) string {
 	return strings.Join(parts, "/")
 }
 
-// addTouch records what a writer wrote to. The caller must hold t.mu.
+// addTouch records what a writer wrote to.
 func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) {
 	target := key.Resource
 	if subresource != "" {
@@ -215,7 +178,7 @@ func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) 
 		target += " in " + key.Namespace
 	}
 
-	entry := writerTarget{writer: truncate(writer), resource: truncate(key.Resource), target: truncate(target)}
+	entry := writerTarget{writer: truncate(writer), target: truncate(target)}
 	_, known := t.touches[entry]
 	hasRoom := len(t.touches) < maxNames
 	if known || hasRoom {
@@ -223,7 +186,7 @@ func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) 
 	}
 }
 
-// topTargets returns the targets that a writer wrote to most often. The caller must hold t.mu.
+// topTargets returns the targets that a writer wrote to most often.
 func (t *tally) topTargets(writer string) []string {
 	writes := map[string]int{}
 	for entry, n := range t.touches {
@@ -238,26 +201,11 @@ func (t *tally) topTargets(writer string) []string {
 	return targets[:min(maxTouches, len(targets))]
 }
 
-// elapsed returns how long the watch has run. The caller must hold t.mu.
-func (t *tally) elapsed() time.Duration {
-	if t.stopped.IsZero() {
-		return time.Since(t.started)
-	}
-	return t.stopped.Sub(t.started)
-}
-
+// summary returns the counts so far, with at most maxRows rows in each table.
 func (t *tally) summary(maxRows int) Summary {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	s := t.Summary
+	s.Seconds = time.Since(t.started).Seconds()
 
-	s := Summary{
-		Seconds:       t.elapsed().Seconds(),
-		Endpoint:      t.endpoint,
-		ReceivedBytes: t.receivedBytes,
-		Total:         t.total,
-		Encrypted:     t.encrypted,
-		Notes:         slices.Clone(t.notes),
-	}
 	for _, table := range t.tables {
 		rows := table.sortedRows()
 		rows = rows[:min(maxRows, len(rows))]

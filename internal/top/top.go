@@ -1,11 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// Package top implements the top command, which measures who is writing to an etcd cluster. It watches all
+// changes for a limited time and counts them by writer, Kubernetes resource, namespace, and key. Kubernetes
+// events are also counted by reason and by involved object.
+//
+// etcd does not record who wrote a key. The writer is inferred by comparing an object with its previous
+// version and may be unknown; see kubernetes.AttributeWrite.
+//
+// The command opens one watch on one member, preferably a follower. That member sends both the new and the
+// previous value with every change. To limit this traffic, the watch stops after receiving 1 GiB.
 package top
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -20,27 +31,17 @@ type Options struct {
 	Output   string        // "text" or "json"
 }
 
-// watcher is the part of *Watcher that the command uses.
-type watcher interface {
-	Wait() error
-	Summary(maxRows int) Summary
-}
-
 // Run watches the cluster until opts.Duration has elapsed, 1 GiB has been received, or ctx is canceled, and then
 // prints the result. It returns an error if the watch cannot be started, is denied by etcd, or ends while no
-// member is being watched.
+// member is being watched. Any writes that were counted before the error are still printed.
 func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
-	w, err := Watch(ctx, cluster, opts.Prefix, opts.Duration)
-	if err != nil {
-		return err
-	}
-	return show(w, opts, out)
+	choose := func(ctx context.Context) (member, error) { return chooseMember(ctx, cluster) }
+	return run(ctx, choose, opts, out)
 }
 
-// show prints the result of a watch. If the watch failed, it still prints any writes that were counted.
-func show(w watcher, opts Options, out io.Writer) error {
-	watchErr := w.Wait()
-	summary := w.Summary(opts.Rows)
+func run(ctx context.Context, choose chooseFunc, opts Options, out io.Writer) error {
+	summary, watchErr := watch(ctx, choose, opts)
+	watchErr = withPermissionHint(watchErr, opts.Prefix)
 	if watchErr != nil && summary.Total.Writes == 0 {
 		return watchErr
 	}
@@ -53,4 +54,39 @@ func show(w watcher, opts Options, out io.Writer) error {
 
 	_, err := io.WriteString(out, formatSummary(summary))
 	return errors.Join(watchErr, err)
+}
+
+// chooseMember returns the member to watch, or the reason that each endpoint is unusable.
+func chooseMember(ctx context.Context, cluster *etcd.Cluster) (member, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+
+	o := cluster.Observe(ctx, 0)
+	if m, ok := o.MemberForReads(); ok {
+		if client := cluster.Client(m.URL); client != nil {
+			return member{url: m.URL, client: client}, nil
+		}
+	}
+
+	err := errors.New("no voting member can be watched")
+	for _, e := range o.Endpoints {
+		if cause := cmp.Or(e.StatusErr, e.MemberListErr, e.ReadErr); cause != nil {
+			err = fmt.Errorf("%w; %s: %w", err, e.URL, cause)
+		}
+	}
+	return member{}, err
+}
+
+// withPermissionHint extends an authentication or authorization error with the permission that the user
+// needs.
+func withPermissionHint(err error, prefix string) error {
+	if err == nil || etcd.Classify(err) != etcd.ReasonAuth {
+		return err
+	}
+
+	const grant = "etcdctl role grant-permission ROLE read"
+	if prefix == "" {
+		return fmt.Errorf(`%w; the user needs read permission for all keys (%s "" --from-key)`, err, grant)
+	}
+	return fmt.Errorf("%w; the user needs read permission for the prefix %q (%s %q --prefix)", err, prefix, grant, prefix)
 }

@@ -58,46 +58,32 @@ func (m *fakeMember) changeLater(change func()) {
 	})
 }
 
-// fakeCluster has a leader and two followers at revision 100. A Watcher tries follower before other.
+// fakeCluster has two members at revision 100. The first one is chosen as long as it is usable.
 type fakeCluster struct {
-	leader   *fakeMember
 	follower *fakeMember
 	other    *fakeMember
 }
 
 func newFakeCluster() fakeCluster {
-	newMember := func(id uint64, url string) *fakeMember {
-		return &fakeMember{url: url, status: etcd.Status{MemberID: id, Leader: 1, RaftAppliedIndex: 5000, Revision: 100}}
-	}
-
+	status := etcd.Status{Leader: 1, Revision: 100}
 	return fakeCluster{
-		leader:   newMember(1, "http://a"),
-		follower: newMember(2, "http://b"),
-		other:    newMember(3, "http://c"),
+		follower: &fakeMember{url: "http://b", status: status},
+		other:    &fakeMember{url: "http://c", status: status},
 	}
 }
 
-func (c fakeCluster) listMembers(ctx context.Context) []member {
-	var members []member
-	for _, m := range []*fakeMember{c.leader, c.follower, c.other} {
-		status, err := m.Status(ctx)
-		state := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: m.url}, Status: status, StatusErr: err}
-		members = append(members, member{EndpointState: state, client: m})
+func (c fakeCluster) choose(ctx context.Context) (member, error) {
+	first := member{url: c.follower.url, client: c.follower}
+	if _, err := first.revision(ctx); err == nil {
+		return first, nil
 	}
-	return members
+	return member{url: c.other.url, client: c.other}, nil
 }
 
 // watch watches the cluster for 30 seconds and returns a summary with 10 rows per table.
 func (c fakeCluster) watch(t *testing.T, prefix string) (Summary, error) {
-	t.Helper()
-
-	w, err := start(t.Context(), c.listMembers, prefix, 30*time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	err = w.Wait()
-	return w.Summary(10), err
+	defer synctest.Wait()
+	return watch(t.Context(), c.choose, Options{Prefix: prefix, Duration: 30 * time.Second, Rows: 10})
 }
 
 // put returns a batch that writes the keys at consecutive revisions.
@@ -113,19 +99,12 @@ func hasNote(s Summary, text string) bool {
 	return slices.ContainsFunc(s.Notes, func(note string) bool { return strings.Contains(note, text) })
 }
 
-// TestFailover verifies that a failed watch resumes at the same revision on the other follower, not the
-// leader.
+// TestFailover verifies that a failed watch resumes at the same revision on another member.
 func TestFailover(t *testing.T) {
 	tests := map[string]struct {
 		fail     func(*fakeMember)
 		wantNote string
 	}{
-		"connection lost": {
-			fail: func(m *fakeMember) {
-				m.onWatch = func(int64, sendFunc) error { return errors.New("connection reset") }
-			},
-			wantNote: "http://b: connection reset",
-		},
 		"silent member": {
 			fail: func(m *fakeMember) {
 				m.changeLater(func() { m.statusErr = errors.New("no response") })
@@ -157,9 +136,6 @@ func TestFailover(t *testing.T) {
 				}
 				if summary.Endpoint != c.other.url || !slices.Equal(c.other.watches, []int64{101}) {
 					t.Errorf("watched %s from %v, want the other follower from 101", summary.Endpoint, c.other.watches)
-				}
-				if len(c.leader.watches) > 0 {
-					t.Error("the leader was watched")
 				}
 			})
 		})
@@ -193,25 +169,25 @@ func TestCompactedWhileDisconnected(t *testing.T) {
 	})
 }
 
-// TestAllMembersLost verifies that Wait returns an error if every member fails, and that earlier counts are
-// kept.
+// TestAllMembersLost verifies that the command fails if every member does, but still prints the earlier counts.
 func TestAllMembersLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster()
 		c.follower.onWatch = func(from int64, send sendFunc) error {
 			_ = send(put(from, "/a/b"))
-			for _, m := range []*fakeMember{c.leader, c.follower, c.other} {
+			for _, m := range []*fakeMember{c.follower, c.other} {
 				m.statusErr = errors.New("connection refused")
 			}
 			return errors.New("connection reset")
 		}
 
-		summary, err := c.watch(t, "")
+		var out strings.Builder
+		err := run(t.Context(), c.choose, Options{Duration: 30 * time.Second, Rows: 10}, &out)
 		if err == nil || !strings.Contains(err.Error(), "connection refused") {
 			t.Errorf("got error %v, want connection refused", err)
 		}
-		if keys := summary.Tables[byKey].Rows; len(keys) != 1 || keys[0].Name != "/a/b" {
-			t.Errorf("got keys %+v, want the write from before the failure", keys)
+		if text := out.String(); !strings.Contains(text, "/a/b") || !strings.Contains(text, "connection reset") {
+			t.Errorf("want the write from before the failure, and a note:\n%s", text)
 		}
 	})
 }
@@ -243,6 +219,7 @@ func TestMaxBytes(t *testing.T) {
 		if !hasNote(summary, "stopped early after receiving 1024 MiB") {
 			t.Errorf("the notes do not mention the limit: %q", summary.Notes)
 		}
+		time.Sleep(time.Second) // let the fake notice that the watch has ended
 	})
 }
 
@@ -250,33 +227,22 @@ func TestMaxBytes(t *testing.T) {
 func TestManyKeys(t *testing.T) {
 	const hotKey = "/registry/leases/a/b"
 
-	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster()
-		c.follower.onWatch = func(from int64, send sendFunc) error {
-			for i := range 100_000 {
-				if err := send(put(from, fmt.Sprintf("/registry/pods/a/%d", i), hotKey)); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
+	counts := newTally(0)
+	for i := range 3 * maxNames {
+		counts.add(t.Context(), put(1, fmt.Sprintf("/registry/pods/a/%d", i), hotKey))
+	}
 
-		summary, err := c.watch(t, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		if summary.Total.Writes != 200_000 {
-			t.Errorf("got %d writes, want 200000", summary.Total.Writes)
-		}
-		keys := summary.Tables[byKey]
-		if !keys.Partial || len(keys.Rows) != 10 {
-			t.Fatalf("got %+v, want a partial table with 10 rows", keys)
-		}
-		if first := keys.Rows[0]; first.Name != hotKey || first.Writes != 100_000 {
-			t.Errorf("the first row is %+v, want 100000 writes to %s", first, hotKey)
-		}
-	})
+	summary := counts.summary(10)
+	if summary.Total.Writes != 6*maxNames {
+		t.Errorf("got %d writes, want %d", summary.Total.Writes, 6*maxNames)
+	}
+	keys := summary.Tables[byKey]
+	if !keys.Partial || len(keys.Rows) != 10 {
+		t.Fatalf("got %+v, want a partial table with 10 rows", keys)
+	}
+	if first := keys.Rows[0]; first.Name != hotKey || first.Writes != 3*maxNames {
+		t.Errorf("the first row is %+v, want %d writes to %s", first, 3*maxNames, hotKey)
+	}
 }
 
 // TestLaggingWatch verifies that a note is added if changes arrive late, unless the watch has a prefix. In that
@@ -313,23 +279,28 @@ func TestRates(t *testing.T) {
 				}
 			}
 		}
-		listMembers := func(context.Context) []member {
-			members := []member{{EndpointState: etcd.EndpointState{Status: m.status}, client: m}}
+		choose := func(context.Context) (member, error) {
 			time.Sleep(statusTimeout) // another member hangs
 			m.status.Revision += 3    // one write for each second of waiting
-			return members
+			return member{client: m}, nil
 		}
 
-		w, err := start(t.Context(), listMembers, "", 10*time.Second)
-		if err != nil {
-			t.Fatal(err)
+		s, err := watch(t.Context(), choose, Options{Duration: 10 * time.Second})
+		if err != nil || s.Total.Writes != 4 || s.Seconds != 4 {
+			t.Errorf("got %+v and error %v, want four writes in four seconds", s, err)
 		}
-		if err := w.Wait(); err != nil {
-			t.Fatal(err)
-		}
-
-		if s := w.Summary(1); float64(s.Total.Writes) != s.Seconds {
-			t.Errorf("got %+v, want one write per second", s)
-		}
+		time.Sleep(time.Second) // let the fake notice that the watch has ended
 	})
+}
+
+// TestStopWithinBatch verifies that the rest of a batch does not delay the end of the command.
+func TestStopWithinBatch(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	counts := newTally(0)
+	counts.add(ctx, put(1, "/a", "/b"))
+	if counts.Total.Writes > 0 {
+		t.Errorf("counted %d writes after the end", counts.Total.Writes)
+	}
 }

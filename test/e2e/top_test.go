@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"os/exec"
+	"regexp"
+	"syscall"
+	"testing"
+
+	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/child"
+)
+
+// TestTopFailover kills the member that top is watching, and then presses Ctrl-C.
+func TestTopFailover(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{TLS: lab.Plain})
+	client, err := l.Client()
+	must(t, err)
+	go writeSteadily(t.Context(), client)
+
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), exporterBinary, append(flagsFor(l, l.Endpoints()...), "top", "--for=1h")...)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	process, err := child.Start(cmd)
+	must(t, err)
+
+	killed := awaitWatchedMember(t, l)
+	must(t, killed.Kill())
+	next := awaitWatchedMember(t, l)
+	must(t, process.Signal(syscall.SIGINT))
+	<-process.Done()
+
+	top := result{status: cmd.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
+	check(t, top.has(0, killed.ClientURL()+": ", "watching "+next.ClientURL(), "kube-node-lease/worker-1"))
+}
+
+// awaitWatchedMember returns a running member that has sent at least 100 changes to a watch.
+func awaitWatchedMember(t *testing.T, l *lab.Lab) (watched *lab.Member) {
+	t.Helper()
+	sentEnough := regexp.MustCompile(`(?m)^etcd_debugging_mvcc_events_total \d{3}`)
+
+	await(t, "top watches a member", func() error {
+		for _, m := range l.Members() {
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, m.HTTPURL()+"/metrics", nil)
+			must(t, err)
+			response, err := http.DefaultClient.Do(request)
+			if err != nil {
+				continue // the member was killed
+			}
+			metrics, err := io.ReadAll(response.Body)
+			must(t, err, response.Body.Close())
+
+			if sentEnough.Match(metrics) {
+				watched = m
+				return nil
+			}
+		}
+		return errors.New("no member has sent enough changes")
+	})
+	return watched
+}
