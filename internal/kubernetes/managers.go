@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/json"
@@ -18,16 +19,24 @@ import (
 // one second. Entries for the scale subresource have no time. A removed field disappears from its entry,
 // regardless of who removed it.
 
+// entryID identifies an entry across the versions of an object.
+type entryID struct {
+	manager     string
+	operation   metav1.ManagedFieldsOperationType
+	subresource string
+	apiVersion  string
+}
+
 // updatedEntries returns the entries that are new, have a later time, or have more fields.
 func updatedEntries(before, after *object) []metav1.ManagedFieldsEntry {
 	var updated []metav1.ManagedFieldsEntry
-	for _, entry := range after.ManagedFields {
+	for id, entry := range after.entries {
 		// The API server uses these two placeholders for fields whose manager is no longer known.
 		if entry.Manager == "before-first-apply" || entry.Manager == "ancient-changes" {
 			continue
 		}
 
-		old, found := before.matchingEntry(entry)
+		old, found := before.entries[id]
 		if !found || old.Time.Before(entry.Time) || hasMoreFields(entry, old) {
 			updated = append(updated, entry)
 		}
@@ -45,14 +54,21 @@ func ownerOfChanges(before, after *object) Write {
 
 	old := before.content()
 	current := after.content()
+	if old == nil || current == nil {
+		return Write{UnknownReason: Undecided}
+	}
+
+	deadline := time.Now().Add(maxCompareTime)
 	var owners []metav1.ManagedFieldsEntry
 	for _, entry := range after.ManagedFields {
-		if fieldsOf(entry).changed(allFields, old, current) {
+		if fieldsOf(entry).changed(allFields, old, current, deadline) {
 			owners = append(owners, entry)
 		}
 	}
 
 	switch {
+	case time.Now().After(deadline): // there may be more owners
+		return Write{UnknownReason: Undecided}
 	case len(owners) == 0 && lostFields(before, after):
 		return Write{UnknownReason: RemovedFields}
 	case len(owners) == 0:
@@ -86,22 +102,12 @@ func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 
 // lostFields reports whether any entry has disappeared or lost a field.
 func lostFields(before, after *object) bool {
-	return slices.ContainsFunc(before.ManagedFields, func(old metav1.ManagedFieldsEntry) bool {
-		entry, found := after.matchingEntry(old)
-		return !found || hasMoreFields(old, entry)
-	})
-}
-
-// matchingEntry returns the object's entry that corresponds to other, an entry from a different version of
-// the object.
-func (o *object) matchingEntry(other metav1.ManagedFieldsEntry) (metav1.ManagedFieldsEntry, bool) {
-	for _, entry := range o.ManagedFields {
-		sameRequest := entry.Operation == other.Operation && entry.Subresource == other.Subresource
-		if sameRequest && entry.Manager == other.Manager && entry.APIVersion == other.APIVersion {
-			return entry, true
+	for id, old := range before.entries {
+		if entry, found := after.entries[id]; !found || hasMoreFields(old, entry) {
+			return true
 		}
 	}
-	return metav1.ManagedFieldsEntry{}, false
+	return false
 }
 
 // hasMoreFields reports whether entry has a field that other does not.
@@ -150,17 +156,20 @@ func (s fieldSet) contains(other fieldSet) bool {
 
 // changed reports whether a field in the set has a new value. allFields, which holds the fields of all
 // managers, is needed because owning a map or list does not imply owning elements that have their own
-// managers.
-func (s fieldSet) changed(allFields fieldSet, before, after any) bool {
+// managers. After the deadline, changed gives up and returns false.
+func (s fieldSet) changed(allFields fieldSet, before, after any, deadline time.Time) bool {
 	if after == nil { // a removed field cannot be attributed to its owner
 		return false
 	}
 	if len(allFields) == 0 { // no manager owns anything inside this field, so compare the whole value
-		return len(s) == 0 && !reflect.DeepEqual(before, after)
+		return len(s) == 0 && time.Now().Before(deadline) && !reflect.DeepEqual(before, after)
 	}
 
 	for step, children := range s {
-		if children.changed(allFields[step], follow(before, step), follow(after, step)) {
+		if time.Now().After(deadline) {
+			return false
+		}
+		if children.changed(allFields[step], follow(before, step), follow(after, step), deadline) {
 			return true
 		}
 	}
@@ -188,13 +197,19 @@ func follow(value any, step string) any {
 // elementWith returns the first list element whose fields match keys, or nil.
 func elementWith(keys map[string]any, list []any) any {
 	for _, element := range list {
-		fields, matches := element.(map[string]any)
-		for name, want := range keys {
-			matches = matches && reflect.DeepEqual(fields[name], want)
-		}
-		if matches {
+		if fields, ok := element.(map[string]any); ok && hasFields(fields, keys) {
 			return element
 		}
 	}
 	return nil
+}
+
+// hasFields reports whether fields includes all of want. It looks at no more values than fields has.
+func hasFields(fields, want map[string]any) bool {
+	for name, value := range want {
+		if got, found := fields[name]; !found || !reflect.DeepEqual(got, value) {
+			return false
+		}
+	}
+	return true
 }

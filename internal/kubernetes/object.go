@@ -23,9 +23,29 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 )
 
+// Anyone who may write one object chooses its size and shape, so these limits bound the work for each change.
+const (
+	// maxObjectBytes is the size of the largest request that an API server accepts.
+	maxObjectBytes = 3 << 20
+	// maxTypedBytes is the size of the largest object that is decoded into a Go type with large list elements.
+	// For example, two bytes of a Pod can stand for a container, which takes 400 bytes of memory.
+	maxTypedBytes = 128 << 10
+	// maxMetadataEntries limits the number of field managers and owners together, for the same reason.
+	maxMetadataEntries = 1000
+	// maxDepth is how many levels of nested messages are searched for timestamps.
+	maxDepth = 32
+	// maxCompareTime limits the search for the owner of the changed values. The search can be quadratic in
+	// several ways, but takes about a millisecond for an ordinary object.
+	maxCompareTime = 250 * time.Millisecond
+)
+
+var errTooLarge = errors.New("the object is too large")
+
 // object is a stored object of any kind.
 type object struct {
 	metav1.PartialObjectMetadata
+	entries map[entryID]metav1.ManagedFieldsEntry // ManagedFields without duplicates
+
 	encoded  []byte // without the envelope
 	protobuf bool   // false for JSON, which custom resources use
 }
@@ -35,7 +55,10 @@ type message interface{ Unmarshal(data []byte) error }
 
 // decodeObject decodes the kind and metadata of a stored value.
 func decodeObject(value []byte) (*object, error) {
-	o := &object{encoded: value}
+	if len(value) > maxObjectBytes {
+		return nil, errTooLarge
+	}
+	o := &object{encoded: value, entries: map[entryID]metav1.ManagedFieldsEntry{}}
 
 	var envelope runtime.Unknown
 	if rest, ok := bytes.CutPrefix(value, []byte(protobufMarker)); ok {
@@ -54,11 +77,26 @@ func decodeObject(value []byte) (*object, error) {
 	if o.Name == "" {
 		return nil, errors.New("the object has no name")
 	}
+	if len(o.ManagedFields)+len(o.OwnerReferences) > maxMetadataEntries {
+		return nil, errTooLarge
+	}
+
+	for _, e := range o.ManagedFields {
+		o.entries[entryID{e.Manager, e.Operation, e.Subresource, e.APIVersion}] = e
+	}
 	return o, nil
 }
 
 // decode unmarshals the object from protobuf or JSON.
 func (o *object) decode(into message) error {
+	switch into.(type) {
+	case *metav1.PartialObjectMetadata, *corev1.ConfigMap, *corev1.Secret: // often large, but cheap to decode
+	default:
+		if len(o.encoded) > maxTypedBytes {
+			return errTooLarge
+		}
+	}
+
 	if o.protobuf {
 		return into.Unmarshal(o.encoded)
 	}
@@ -159,16 +197,17 @@ func (o *object) withoutTimestamps() []byte {
 	metadata := o.ObjectMeta
 	metadata.ManagedFields = nil
 	encodedMetadata, _ := metadata.Marshal()
-	out := appendFields(nil, encodedMetadata)
+	out := appendFields(nil, encodedMetadata, maxDepth)
 
 	// Skip the original metadata, which is the first field of every object.
 	_, _, metadataSize := protowire.ConsumeField(o.encoded)
-	return appendFields(out, o.encoded[metadataSize:])
+	return appendFields(out, o.encoded[metadataSize:], maxDepth)
 }
 
 // appendFields appends the fields of a protobuf message to out, omitting timestamps and length prefixes.
-// Data that is not a valid message, such as a string, is appended unchanged.
-func appendFields(out, message []byte) []byte {
+// Data that is not a valid message, such as a string, is appended unchanged, and so is anything that is
+// nested more than depth levels deep.
+func appendFields(out, message []byte, depth int) []byte {
 	start := len(out)
 	for rest := message; len(rest) > 0; {
 		// protowire returns a negative size for malformed data.
@@ -187,10 +226,10 @@ func appendFields(out, message []byte) []byte {
 		value, n := protowire.ConsumeBytes(rest)
 		mayBeMessage := wireType == protowire.BytesType && n > 0
 		switch {
-		case !mayBeMessage:
+		case !mayBeMessage || depth == 0:
 			out = append(out, rest[:valueSize]...)
 		case !isTime(value):
-			out = appendFields(out, value)
+			out = appendFields(out, value, depth-1)
 		}
 		rest = rest[valueSize:]
 	}
