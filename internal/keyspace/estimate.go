@@ -5,123 +5,270 @@ package keyspace
 import (
 	"cmp"
 	"context"
-	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
+// Limits on the cost of an estimate. Reaching one makes the estimate less precise, but does not fail it.
 const (
-	// maxInitialValues is how many values are read for a region's initial estimate. The number is small
-	// because each value can be up to 1.5 MiB.
-	maxInitialValues = 3
+	maxEstimateTime   = 10 * time.Second
+	maxSearchTime     = 7 * time.Second // for opening all directories
+	maxSearchRequests = 4000
+	maxDirectoryTime  = 4 * time.Second // for opening one; the rest of it is then estimated as a whole
+	maxDirectoryParts = 1000            // likewise
+	maxSampleRequests = 500
+	maxSampleBytes    = 64 << 20
+	maxRegionValues   = 2000
+)
+
+const (
+	// minPageValues is how many values are read at once if they may be large. Each can be up to 1.5 MiB.
+	minPageValues = 3
+	// maxPageValues is how many values are read at once if they have been small so far. It also applies to
+	// keys-only requests, for which etcd may load the values too.
+	maxPageValues = 100
+	// targetPageBytes is the intended size of a response.
+	targetPageBytes = 1 << 20
 	// recordOverhead is the approximate number of bytes that etcd stores in addition to a key and its value.
 	recordOverhead = 50
-	// maxSampleBytes is how many bytes are sampled from a region before sampling stops.
-	maxSampleBytes = 16 << 20
-	// maxListedBytes limits the estimated size of the values that etcd may load for one keys-only request.
-	maxListedBytes = 64 << 20
-	// maxPageValues is how many values one request reads when the effort is Complete.
-	maxPageValues = 100
-	// safePageValues is how many values always fit in a response, regardless of their size.
-	safePageValues = 10
 	// maxEstimateObjects limits the number of objects in an Estimate.
 	maxEstimateObjects = 3
 )
 
-// Effort selects how many requests an estimate may send.
-type Effort int
-
-// Levels of effort, in increasing order.
-const (
-	Quick    Effort = iota // suitable when the result is needed quickly
-	Thorough               // distinguishes more directories and samples more values
-	Complete               // reads all values
-)
-
-// limits bounds the work done for one estimate. Each Effort has its own limits.
-type limits struct {
-	maxSearchRequests int   // no more directories are opened after this many requests
-	maxDirectoryParts int   // beyond this many parts, the rest of a directory is estimated as a whole
-	maxSampleRequests int   // requests for sampling values, shared by all regions
-	maxSampleKeys     int64 // samples are drawn from this many keys at the start of a region
-	readAll           bool  // read all values instead of sampling
-}
-
-func (e Effort) limits() limits {
-	if e == Quick {
-		return limits{maxSearchRequests: 800, maxDirectoryParts: 200, maxSampleRequests: 150, maxSampleKeys: 200}
-	}
-	return limits{
-		maxSearchRequests: 6000,
-		maxDirectoryParts: 1000,
-		maxSampleRequests: 3000,
-		maxSampleKeys:     10_000,
-		readAll:           e == Complete,
-	}
-}
-
-// region is a span of keys under one directory, along with their estimated size.
+// region is a span of keys under one directory. Its size is estimated from the values at its start.
 type region struct {
-	span       etcd.Span
-	directory  string
-	root       string // root of the Kubernetes API server that owns the keys, if any
+	from      string
+	to        string // exclusive; empty if there is no upper bound
+	directory string
+	root      string // root of the Kubernetes API server that owns the keys, if any
+	canSplit  bool   // the region may have subdirectories
+
 	keys       int64
-	meanBytes  int64 // mean size of a key and its value
-	canSplit   bool  // the region is a whole directory that may have subdirectories
-	hasObjects bool  // at least one value looks like a Kubernetes object
+	firstKey   string
+	lastKey    string // the last key whose value was read
+	valuesRead int64
+	bytesRead  int64
+	pageSize   int64 // how many values to read next
 }
 
-func (r region) bytes() int64 { return r.keys * r.meanBytes }
+func (r region) bytes() int64 { return r.keys * r.bytesRead / max(r.valuesRead, 1) }
+
+func (r region) isSampled() bool { return r.valuesRead < r.keys }
 
 // estimator divides the keys into regions. Each region is sampled separately so that many small keys in one
 // directory cannot hide a few large values in another.
 type estimator struct {
-	limits
-	api      API
-	requests int
-	objects  []Object // the largest objects read so far, in descending order
-
-	// largeSpans caches the count and the first values of spans with many keys, by start and end key.
-	largeSpans map[[2]string]etcd.RangeResponse
+	api     *pacer
+	counted map[[2]string]region // by the start and end key of the request
+	objects []Object             // the largest objects read so far, in descending order
 }
 
-// Range implements API on top of e.api. It counts the requests and replaces an empty start key, which etcd
-// rejects.
-//
-// Counting a directory, reading its first values, and opening it would each make etcd walk all of its keys.
-// To avoid the repeated walks, a count request also fetches the first values, and the response is cached if
-// the span is large.
+// estimate returns regions that together cover all keys under a directory.
+func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
+	searchUntil := time.Now().Add(maxSearchTime)
+	refineCtx, cancel := context.WithTimeout(ctx, maxEstimateTime)
+	defer cancel()
+
+	// Most keys are usually under the default root. Opening it directly saves a walk over all of them for each
+	// directory on the way.
+	top := []region{{directory: directory, from: directory, to: prefixEnd(directory)}}
+	if directory == "" {
+		const root = kubernetes.DefaultRoot
+		top = []region{{to: root}, {directory: root, from: root, to: prefixEnd(root)}, {from: prefixEnd(root)}}
+	}
+
+	var regions []region
+	for _, r := range top {
+		children, err := e.split(ctx, r, searchUntil)
+		if err != nil {
+			return nil, err
+		}
+		regions = append(regions, children...)
+	}
+
+	regions, err := e.search(refineCtx, regions, searchUntil)
+	if err != nil {
+		return nil, err
+	}
+	return regions, e.sample(refineCtx, regions)
+}
+
+// search replaces directories with their contents, largest first, until it reaches a limit or ctx is done.
+func (e *estimator) search(ctx context.Context, regions []region, until time.Time) ([]region, error) {
+	for e.api.requests < maxSearchRequests && time.Now().Before(until) {
+		slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(b.bytes(), a.bytes()) })
+		i := slices.IndexFunc(regions, func(r region) bool { return r.canSplit })
+		if i < 0 {
+			break
+		}
+
+		children, err := e.split(ctx, regions[i], time.Now().Add(maxDirectoryTime))
+		if isOver(ctx) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		regions = slices.Replace(regions, i, i+1, children...)
+	}
+	return regions, nil
+}
+
+// sample reads more values, one page from each region in turn, until it has read them all, reaches a limit, or
+// ctx is done.
+func (e *estimator) sample(ctx context.Context, regions []region) error {
+	var queue []*region
+	for i := range regions {
+		if regions[i].isSampled() {
+			queue = append(queue, &regions[i])
+		}
+	}
+	slices.SortStableFunc(queue, func(a, b *region) int { return cmp.Compare(b.keys, a.keys) })
+
+	var bytesRead int64
+	for requests := 0; len(queue) > 0 && requests < maxSampleRequests && bytesRead < maxSampleBytes; requests++ {
+		r := queue[0]
+		queue = queue[1:]
+
+		before := r.bytesRead
+		err := e.readPage(ctx, r)
+		switch {
+		case isOver(ctx):
+			return nil
+		case etcd.IsTooLarge(err) && r.pageSize > minPageValues:
+			r.pageSize = minPageValues
+			bytesRead += maxSampleBytes / 4 // the size of the response is unknown
+		case err != nil:
+			return err
+		}
+		bytesRead += r.bytesRead - before
+
+		// etcd walks the rest of the region for every page, so a large region gets only one.
+		if r.isSampled() && r.keys <= maxWindowKeys && r.valuesRead < maxRegionValues {
+			queue = append(queue, r)
+		}
+	}
+	return nil
+}
+
+// isOver reports whether ctx is done. A request can fail at the deadline just before ctx.Err reports it.
+func isOver(ctx context.Context) bool {
+	deadline, _ := ctx.Deadline()
+	return ctx.Err() != nil || !time.Now().Before(deadline)
+}
+
+// split divides a directory into regions.
+func (e *estimator) split(ctx context.Context, parent region, until time.Time) ([]region, error) {
+	s := &scan{api: e, prefix: parent.directory, partsLeft: maxDirectoryParts, pageSize: 1, groupsUntil: until}
+	root := parent.root
+	if parent.directory == kubernetes.DefaultRoot {
+		root = parent.directory
+		s.splitPoints = splitPointsOf(root)
+	}
+	if err := s.explore(ctx, parent.from, parent.to); err != nil {
+		return nil, err
+	}
+
+	// If the scan reached a limit, cover the remaining keys with one part that is never opened.
+	if s.ungroupedKeys > 0 {
+		rest := part{from: parent.from, to: parent.to, leaf: true}
+		if len(s.parts) > 0 {
+			rest.from = s.parts[len(s.parts)-1].to
+		}
+		s.parts = append(s.parts, rest)
+	}
+
+	suggestsRoot := func(p part) bool { return p.group == kubernetes.Namespaces || p.group == kubernetes.Events }
+	if root == "" && slices.ContainsFunc(s.parts, suggestsRoot) {
+		found, err := isRoot(ctx, e.api, parent.directory)
+		if err != nil {
+			return nil, err
+		}
+		if found {
+			root = parent.directory
+		}
+	}
+
+	var children []region
+	for _, p := range s.parts {
+		child, err := e.count(ctx, p.from, p.to)
+		if err != nil {
+			return nil, err
+		}
+
+		child.root = root
+		child.directory = parent.directory
+		if !p.leaf {
+			child.directory += p.group + "/"
+
+			// If the first keys are not in a subdirectory, assume that the directory is flat and leave it
+			// unopened because opening it would list its keys. The exception is "/".
+			isNested := func(key string) bool { return strings.Contains(strings.TrimPrefix(key, child.directory), "/") }
+			child.canSplit = isNested(child.firstKey) || isNested(child.lastKey) || child.directory == "/"
+		}
+		children = append(children, child)
+	}
+	return children, nil
+}
+
+// Range implements API for the scans in split. Counting a directory, reading its first values, and opening it
+// would each make etcd walk all of its keys, so one request serves all three.
 func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
-	e.requests++
-	if len(req.From) == 0 {
-		req.From = []byte{0}
-	}
-
-	span := [2]string{string(req.From), string(req.To)}
-	fitsCachedResponse := req.Limit <= maxInitialValues
-	if response, ok := e.largeSpans[span]; ok && fitsCachedResponse {
-		response.Keys = response.Keys[:min(int(req.Limit), len(response.Keys))]
-		return response, nil
-	}
-
 	if req.CountOnly {
-		req = etcd.RangeRequest{Span: req.Span, Limit: maxInitialValues}
-	}
-	response, err := e.api.Range(ctx, req)
-	if err != nil || req.KeysOnly {
-		return response, err
+		r, err := e.count(ctx, string(req.From), string(req.To))
+		return etcd.RangeResponse{Count: r.keys}, err
 	}
 
-	if response.Count > fewKeys {
-		e.largeSpans[span] = response
+	if r := e.counted[[2]string{string(req.From), string(req.To)}]; r.valuesRead > 0 && req.Limit == 1 {
+		return etcd.RangeResponse{Count: r.keys, Keys: []etcd.KeyValue{{Key: []byte(r.firstKey)}}}, nil
 	}
+	req.Limit = min(req.Limit, maxPageValues)
+	return e.api.Range(ctx, req)
+}
+
+// count returns a span as a region whose keys have been counted and whose first values have been read.
+func (e *estimator) count(ctx context.Context, from, to string) (region, error) {
+	if r, ok := e.counted[[2]string{from, to}]; ok {
+		return r, nil
+	}
+
+	r := region{from: from, to: to, pageSize: minPageValues}
+	if err := e.readPage(ctx, &r); err != nil {
+		return region{}, err
+	}
+	e.counted[[2]string{from, to}] = r
+	return r, nil
+}
+
+// readPage reads a region's next values and updates its number of keys.
+func (e *estimator) readPage(ctx context.Context, r *region) error {
+	from := r.from
+	if r.valuesRead > 0 {
+		from = r.lastKey + "\x00"
+	}
+	response, err := e.api.Range(ctx, etcd.RangeRequest{Span: spanOf(from, r.to), Limit: r.pageSize})
+	if err != nil {
+		return err
+	}
+	r.keys = r.valuesRead + response.Count
+
+	var pageBytes int64
 	for _, kv := range response.Keys {
-		e.trackLargest(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
+		r.lastKey = string(kv.Key)
+		r.firstKey = cmp.Or(r.firstKey, r.lastKey)
+		pageBytes += int64(len(kv.Key) + len(kv.Value) + recordOverhead)
+		e.trackLargest(Object{Key: r.lastKey, Bytes: int64(len(kv.Value))})
 	}
-	return response, nil
+
+	values := int64(len(response.Keys))
+	r.valuesRead += values
+	r.bytesRead += pageBytes
+	r.pageSize = min(max(targetPageBytes*values/max(pageBytes, 1), minPageValues), maxPageValues)
+	return nil
 }
 
 // trackLargest adds an object to e.objects if it is one of the largest objects read so far.
@@ -134,205 +281,3 @@ func (e *estimator) trackLargest(object Object) {
 	slices.SortStableFunc(e.objects, func(a, b Object) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	e.objects = e.objects[:min(len(e.objects), maxEstimateObjects)]
 }
-
-// estimate returns regions that together cover all keys under a directory. It opens directories, largest
-// first, until it has sent maxSearchRequests requests, and then samples or measures each region.
-func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
-	var regions []region
-	pending := []region{{directory: directory, canSplit: true}}
-	for len(pending) > 0 {
-		r := pending[0]
-		pending = pending[1:]
-		if !r.canSplit || e.requests >= e.maxSearchRequests {
-			regions = append(regions, r)
-			continue
-		}
-
-		children, err := e.splitDirectory(ctx, r)
-		if err != nil {
-			return nil, err
-		}
-		pending = append(pending, children...)
-		slices.SortFunc(pending, func(a, b region) int { return cmp.Compare(b.bytes(), a.bytes()) })
-	}
-
-	if e.readAll {
-		return regions, e.measureAll(ctx, regions)
-	}
-	return regions, e.sampleAll(ctx, regions)
-}
-
-// measureAll replaces each region's estimate with the actual size of the region's values.
-func (e *estimator) measureAll(ctx context.Context, regions []region) error {
-	for i := range regions {
-		if err := e.measure(ctx, &regions[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// sampleAll divides maxSampleRequests among the regions. It sorts regions in place and starts with the
-// smallest so that larger regions can use any leftover requests.
-func (e *estimator) sampleAll(ctx context.Context, regions []region) error {
-	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
-
-	requestLimit := e.requests + e.maxSampleRequests
-	for i := range regions {
-		requestsLeft := requestLimit - e.requests
-		regionsLeft := len(regions) - i
-		if err := e.sample(ctx, &regions[i], requestsLeft/regionsLeft); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// splitDirectory divides a directory into regions.
-func (e *estimator) splitDirectory(ctx context.Context, parent region) ([]region, error) {
-	s := &scan{api: e, prefix: parent.directory, partsLeft: e.maxDirectoryParts, pageSize: 1}
-	if err := s.explore(ctx, s.prefix, prefixEnd(s.prefix)); err != nil {
-		return nil, err
-	}
-
-	// If the scan reached maxDirectoryParts, cover the remaining keys with one part that is never opened.
-	if s.ungroupedKeys > 0 && len(s.parts) > 0 {
-		last := s.parts[len(s.parts)-1]
-		s.parts = append(s.parts, part{from: last.to, to: prefixEnd(s.prefix), leaf: true})
-	}
-
-	var children []region
-	root := parent.root
-	for _, p := range s.parts {
-		child, err := e.newRegion(ctx, parent.directory, p)
-		if err != nil {
-			return nil, err
-		}
-		children = append(children, child)
-
-		// A directory is a custom root if it has a namespaces or events subdirectory with Kubernetes objects.
-		isNamespacesOrEvents := p.group == kubernetes.Namespaces || p.group == kubernetes.Events
-		isCustomRoot := isNamespacesOrEvents && child.hasObjects
-		if isCustomRoot || kubernetes.IsKnownRoot(parent.directory) {
-			root = cmp.Or(root, parent.directory)
-		}
-	}
-
-	for i := range children {
-		children[i].root = root
-	}
-	return children, nil
-}
-
-// newRegion estimates the size of one part of a directory from its first values.
-func (e *estimator) newRegion(ctx context.Context, directory string, p part) (region, error) {
-	r := region{span: etcd.Span{From: []byte(p.from), To: []byte(p.to)}, directory: directory}
-	if p.to == "" {
-		r.span.To = etcd.NoEnd
-	}
-	if !p.leaf {
-		r.directory += p.group + "/"
-	}
-
-	response, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: maxInitialValues})
-	if err != nil {
-		return region{}, err
-	}
-	r.keys = response.Count
-
-	// If none of the first keys is in a subdirectory, assume that the directory is flat and leave it
-	// unopened because opening it would list all of its keys. The exceptions are "/" and the known roots,
-	// which are always worth opening.
-	hasDirectories := r.directory == "/" || kubernetes.IsKnownRoot(r.directory)
-	for _, kv := range response.Keys {
-		r.meanBytes += storedBytes(kv) / int64(len(response.Keys))
-		r.hasObjects = r.hasObjects || kubernetes.LooksLikeObject(kv.Value)
-
-		relativeKey := strings.TrimPrefix(string(kv.Key), r.directory)
-		hasDirectories = hasDirectories || strings.Contains(relativeKey, "/")
-	}
-	r.canSplit = hasDirectories && !p.leaf
-	return r, nil
-}
-
-// sample refines a region's estimate by reading the values of up to maxSamples random keys.
-func (e *estimator) sample(ctx context.Context, r *region, maxSamples int) error {
-	if r.meanBytes == 0 { // the region is empty
-		return nil
-	}
-	// Sampling is pointless unless it reads more values than the initial estimate did.
-	if min(r.keys, int64(maxSamples)) <= maxInitialValues {
-		return nil
-	}
-
-	// List fewer keys if the values are large because etcd may load the values even for a keys-only request.
-	limit := min(e.maxSampleKeys, maxListedBytes/r.meanBytes+1)
-	listing, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: limit, KeysOnly: true})
-	if err != nil {
-		return err
-	}
-
-	var totalBytes, valuesRead int64
-	order := rand.New(rand.NewPCG(1, 1)).Perm(len(listing.Keys)) // a fixed seed makes estimates repeatable
-	for _, i := range order[:min(maxSamples, len(order))] {
-		key := listing.Keys[i].Key
-		span := etcd.Span{From: key, To: keyAfter(key)}
-		response, err := e.Range(ctx, etcd.RangeRequest{Span: span, Limit: 1})
-		if err != nil {
-			return err
-		}
-
-		for _, kv := range response.Keys { // empty if the key has just been deleted
-			totalBytes += storedBytes(kv)
-			valuesRead++
-			r.meanBytes = totalBytes / valuesRead
-		}
-		if totalBytes >= maxSampleBytes {
-			break
-		}
-	}
-	return nil
-}
-
-// measure replaces a region's estimate with the actual size of its values.
-func (e *estimator) measure(ctx context.Context, r *region) error {
-	if r.keys <= maxInitialValues { // all values have already been read
-		return nil
-	}
-
-	var totalBytes, valuesRead int64
-	unread := r.span
-	if len(unread.From) == 0 { // etcd rejects an empty key
-		unread.From = []byte{0}
-	}
-
-	limit := int64(maxPageValues)
-	for valuesRead < r.keys {
-		response, err := e.api.Range(ctx, etcd.RangeRequest{Span: unread, Limit: limit})
-		if etcd.IsTooLarge(err) && limit > safePageValues {
-			limit = safePageValues
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		if len(response.Keys) == 0 { // the remaining keys have just been deleted
-			return nil
-		}
-
-		for _, kv := range response.Keys {
-			e.trackLargest(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
-			totalBytes += storedBytes(kv)
-			valuesRead++
-		}
-		r.meanBytes = totalBytes / valuesRead
-		unread.From = keyAfter(response.Keys[len(response.Keys)-1].Key)
-	}
-	return nil
-}
-
-// keyAfter returns the smallest key that is greater than key.
-func keyAfter(key []byte) []byte { return slices.Concat(key, []byte{0}) }
-
-// storedBytes estimates the space that a key and its value take up in the database.
-func storedBytes(kv etcd.KeyValue) int64 { return int64(len(kv.Key) + len(kv.Value) + recordOverhead) }

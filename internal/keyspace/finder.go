@@ -69,7 +69,7 @@ func (f *Finder) CountKeys(ctx context.Context, api API) (int64, error) {
 
 // count implements CountKeys. The caller must hold f.mu.
 func (f *Finder) count(ctx context.Context, api API) (int64, error) {
-	s := &scan{api: api, partsLeft: maxParts - len(f.parts), pageSize: 1, totalOnly: true}
+	s := &scan{api: &pacer{api: api}, partsLeft: maxParts - len(f.parts), pageSize: 1, totalOnly: true}
 	if len(f.parts) == 0 {
 		directories := append(kubernetes.DefaultRoots(), "", "/", kubernetes.EventsPrefix(kubernetes.DefaultRoot))
 		s.splitPoints = splitPointsOf(directories...)

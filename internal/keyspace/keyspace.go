@@ -5,7 +5,7 @@
 //
 // For a Range request, etcd walks its index over the whole span, regardless of the limit, and blocks
 // writers in the meantime. Walking 20,000 keys takes 5 ms, and walking a million takes 0.26 s. A scan
-// therefore counts one group at a time and pauses after each large group for as long as the request took.
+// therefore counts one group at a time and pauses after each large group.
 package keyspace
 
 import (
@@ -29,6 +29,9 @@ const (
 	// maxParts limits the number of parts, and thus of requests, per scan. Keys beyond the last part count
 	// toward the total but not toward any group.
 	maxParts = 20_000
+	// maxInitialScanTime is how long the first scan looks for groups, so that there is a total soon even with
+	// thousands of groups. The next scan finds the remaining groups.
+	maxInitialScanTime = 8 * time.Second
 	// maxPageKeys is the page size for listing keys that are directly under the prefix.
 	maxPageKeys = 1000
 	// maxSplitLength is how many bytes after the prefix are considered when a span is split. Kubernetes keys
@@ -76,7 +79,8 @@ func New(prefix string, maxGroups int) *Counter {
 // Scan counts the keys. Each scan may use a different member. If a scan fails, the Counter is unchanged and
 // only Requests and RequestTime are set in the result.
 func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
-	s := &scan{api: api, prefix: c.prefix, partsLeft: maxParts - len(c.parts), pageSize: 1}
+	paced := &pacer{api: api}
+	s := &scan{api: paced, prefix: c.prefix, partsLeft: maxParts - len(c.parts), pageSize: 1}
 	if len(c.parts) == 0 {
 		s.splitPoints = splitPointsOf(c.prefix)
 	}
@@ -85,16 +89,21 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	if c.scanned {
 		err = s.run(ctx, c.prefix, c.parts)
 	} else {
+		s.groupsUntil = time.Now().Add(maxInitialScanTime)
 		err = s.runInitial(ctx)
 	}
 	if err != nil {
-		cost := Result{Requests: s.requests, RequestTime: s.requestTime}
+		cost := Result{Requests: paced.requests, RequestTime: paced.requestTime}
 		return cost, fmt.Errorf("count keys under %q: %w", s.prefix, err)
 	}
 
 	c.parts = s.parts
 	c.scanned = true
-	return s.result(c.maxGroups), nil
+
+	result := s.result(c.maxGroups)
+	result.Requests = paced.requests
+	result.RequestTime = paced.requestTime
+	return result, nil
 }
 
 // FindRoot searches the parent directory for the prefix of a Kubernetes API server, such as OpenShift's
@@ -125,9 +134,27 @@ func FindRoot(ctx context.Context, api API, parent string) (string, error) {
 	return "", nil
 }
 
+// isRoot reports whether an API server stores its objects under directory. Any application may have directories
+// named namespaces and events, so only a value is evidence. An etcd that stores only events has no namespaces.
+func isRoot(ctx context.Context, api API, directory string) (bool, error) {
+	for _, prefix := range []string{kubernetes.NamespacesPrefix(directory), kubernetes.EventsPrefix(directory)} {
+		response, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Limit: 1})
+		if err != nil {
+			return false, err
+		}
+
+		for _, kv := range response.Keys {
+			if kubernetes.IsCoreObject(strings.TrimPrefix(string(kv.Key), prefix), kv.Value) {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
 // result adds up the parts of each group and lists the maxGroups largest groups.
 func (s *scan) result(maxGroups int) Result {
-	r := Result{Keys: s.ungroupedKeys, Requests: s.requests, RequestTime: s.requestTime}
+	r := Result{Keys: s.ungroupedKeys}
 	groups := map[string]int64{}
 	for _, p := range s.parts {
 		r.Keys += p.keys

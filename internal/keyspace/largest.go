@@ -10,23 +10,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
 	// maxEstimateGroups limits the number of groups in an Estimate.
 	maxEstimateGroups = 10
-	// maxCompleteBytes is the largest database, in bytes, for which all values may be read.
-	maxCompleteBytes = 512 << 20
 	// minMismatch is how many bytes the estimate must differ from the size in use before the difference is
-	// worth investigating.
+	// reported.
 	minMismatch = 4 << 20
-	// usualOverhead is the most space that partly empty pages typically add, as a fraction of the size of
-	// the live keys.
-	usualOverhead = 0.6
-	// maxOverhead is the page overhead in the worst case, where each value is just over half a page and
-	// needs a page of its own.
+	// maxOverhead is the most space that partly empty pages add, as a fraction of the size of the live keys. In
+	// that case, each value is just over half a page and needs a page of its own.
 	maxOverhead = 1.2
 )
 
@@ -37,20 +31,11 @@ type Estimate struct {
 	Groups  []Usage  // the largest groups, in descending order
 	Objects []Object // the largest objects that were read, in descending order
 
-	Effort Effort // the effort that produced this estimate
 	// UnexplainedBytes is the number of bytes in use that live keys do not account for. It is 0 if page
 	// overhead could explain the difference. Only EstimateDatabase sets it.
 	UnexplainedBytes int64
-}
 
-// unexplainedBytes returns the bytes in use that live keys do not account for. It returns 0 if the
-// difference is less than minMismatch or could be page overhead, which is given as a fraction of e.Bytes.
-func (e *Estimate) unexplainedBytes(inUse int64, overhead float64) int64 {
-	difference := inUse - e.Bytes
-	if difference < minMismatch || float64(difference) < overhead*float64(e.Bytes) {
-		return 0
-	}
-	return difference
+	isSampled bool // whether some values were not read
 }
 
 // Object holds a key and the size of its value.
@@ -91,10 +76,9 @@ func (u Usage) Name() string {
 	}
 }
 
-// LargestGroup runs EstimateDatabase with Thorough effort and returns the largest group, or the zero Usage if
-// there are no keys.
+// LargestGroup runs EstimateDatabase and returns the largest group, or the zero Usage if there are no keys.
 func LargestGroup(ctx context.Context, api API, inUse int64) (Usage, error) {
-	estimate, err := EstimateDatabase(ctx, api, inUse, Thorough)
+	estimate, err := EstimateDatabase(ctx, api, inUse)
 	if err != nil || len(estimate.Groups) == 0 {
 		return Usage{}, err
 	}
@@ -103,42 +87,20 @@ func LargestGroup(ctx context.Context, api API, inUse int64) (Usage, error) {
 
 // EstimateDatabase runs EstimateSizes for all keys and checks the result against inUse, the database's size
 // in use in bytes. Pass 0 if the size is unknown.
-//
-// Sampling can miss a few large values among many small values or give them too much weight. An estimate
-// that does not match inUse is therefore repeated with more effort: Complete for databases of up to 512 MiB
-// and Thorough for larger databases.
-func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) (Estimate, error) {
-	estimate, err := EstimateSizes(ctx, api, "", effort)
+func EstimateDatabase(ctx context.Context, api API, inUse int64) (Estimate, error) {
+	estimate, err := EstimateSizes(ctx, api, "")
 	if err != nil || inUse == 0 {
 		return estimate, err
 	}
 
-	retryEffort := Thorough
-	if inUse <= maxCompleteBytes {
-		retryEffort = Complete
+	difference := inUse - estimate.Bytes
+	if difference >= max(minMismatch, int64(maxOverhead*float64(estimate.Bytes))) {
+		estimate.UnexplainedBytes = difference
 	}
 
-	isTooHigh := estimate.Bytes > inUse+minMismatch
-	isTooLow := estimate.unexplainedBytes(inUse, usualOverhead) > 0
-	mismatch := isTooHigh || isTooLow
-	if mismatch && retryEffort > effort {
-		// If the second attempt fails, the first estimate is still useful.
-		if better, err := EstimateSizes(ctx, api, "", retryEffort); err == nil {
-			estimate = better
-		}
-	}
-
-	// After a more careful estimate, report a difference only if worst-case page overhead cannot explain it.
-	overhead := usualOverhead
-	if estimate.Effort > Quick {
-		overhead = maxOverhead
-	}
-	estimate.UnexplainedBytes = estimate.unexplainedBytes(inUse, overhead)
-
-	// Cap a sampled estimate at the size in use. A complete estimate may legitimately be higher because the
-	// size in use lags behind the latest writes.
-	isStillTooHigh := estimate.Bytes > inUse+minMismatch
-	if isStillTooHigh && estimate.Effort != Complete {
+	// Sampling can give a few large values too much weight, so cap the estimate at the size in use. If all values
+	// were read, the estimate may rightly be higher because the size in use lags behind the latest writes.
+	if estimate.isSampled && -difference > minMismatch {
 		estimate.Bytes = inUse
 		for i, g := range estimate.Groups {
 			estimate.Groups[i].Bytes = int64(g.Share * float64(inUse))
@@ -151,15 +113,16 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 // directory, which must be empty or end with a slash. It requires permission to read all of those keys.
 //
 // Keys are counted, but values are sampled, so the estimate can miss a few large values among very many
-// small values in the same directory.
-func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
-	e := &estimator{limits: effort.limits(), api: api, largeSpans: map[[2]string]etcd.RangeResponse{}}
+// small values in the same directory. EstimateSizes pauses between requests. Once it has counted the keys, it
+// refines the estimate until about 10 seconds have passed or ctx is done, and then returns what it has.
+func EstimateSizes(ctx context.Context, api API, directory string) (Estimate, error) {
+	e := &estimator{api: &pacer{api: api}, counted: map[[2]string]region{}}
 	regions, err := e.estimate(ctx, directory)
 	if err != nil {
 		return Estimate{}, fmt.Errorf("estimate the size of the keys: %w", err)
 	}
 
-	estimate := Estimate{Objects: e.objects, Effort: effort}
+	estimate := Estimate{Objects: e.objects}
 	regionsByOwner := map[Usage][]region{}
 	bytesByOwner := map[Usage]int64{}
 	for _, r := range regions {
@@ -168,9 +131,10 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 		bytesByOwner[owner] += r.bytes()
 		estimate.Keys += r.keys
 		estimate.Bytes += r.bytes()
+		estimate.isSampled = estimate.isSampled || r.isSampled()
 	}
 	if estimate.Bytes == 0 {
-		return Estimate{Effort: effort}, nil
+		return Estimate{}, nil
 	}
 
 	owners := slices.SortedFunc(maps.Keys(regionsByOwner), func(a, b Usage) int {

@@ -5,9 +5,12 @@ package keyspace
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"regexp"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 )
@@ -108,10 +111,11 @@ func TestLargest(t *testing.T) {
 			size := put(test.largest)
 			share := size / (size + put(test.others))
 
-			got, err := LargestGroup(t.Context(), s, 0)
-			if err != nil {
-				t.Fatal(err)
+			estimate, err := EstimateDatabase(t.Context(), s, 0)
+			if keys := int64(test.largest.count + test.others.count); err != nil || estimate.Keys != keys {
+				t.Fatalf("got %d keys (%v), want %d", estimate.Keys, err, keys)
 			}
+			got := estimate.Groups[0]
 
 			text := regexp.MustCompile(`^about \d\d% ` + regexp.QuoteMeta(test.text) + `$`)
 			const shareTolerance = 0.03
@@ -120,21 +124,62 @@ func TestLargest(t *testing.T) {
 				t.Errorf("got %q with prefix %q, want a share of %.2f for %q with prefix %q",
 					got, got.Prefix, share, test.text, test.prefix)
 			}
-			if s.requests > 15_000 {
-				t.Errorf("%d requests, want at most 15,000", s.requests)
+			if s.requests > 8000 {
+				t.Errorf("%d requests, want at most 8,000", s.requests)
 			}
+		})
+	}
+}
 
-			s.requests = 0
-			quick, err := EstimateSizes(t.Context(), s, "", Quick)
-			if err != nil {
-				t.Fatal(err)
-			}
+// slowStore is a store that takes as long as etcd on a slow host.
+type slowStore struct {
+	*store
+	busy time.Duration // how long writers were blocked
+}
 
-			keys := int64(test.largest.count + test.others.count)
-			if quick.Keys != keys || quick.Groups[0].Prefix != test.prefix || s.requests > 2500 {
-				t.Errorf("quick estimate after %d requests: %+v, want %d keys and the prefix %q",
-					s.requests, quick, keys, test.prefix)
+func (s *slowStore) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
+	const roundTrip, walkPerKey = time.Millisecond, 500 * time.Nanosecond
+	response, err := s.store.Range(ctx, req)
+	walk := time.Duration(response.Count) * walkPerKey
+	s.busy += walk
+	time.Sleep(roundTrip + walk)
+	return response, err
+}
+
+// Whatever the shape of a million keys, the first count and the estimate finish within the timeout of the status
+// command, and block writers for little more than a quarter of that time.
+func TestCostIsBounded(t *testing.T) {
+	const keys = 1_000_000
+	for _, namespaces := range []int{1, 1000, 50_000} {
+		events := newStore()
+		for i := range keys {
+			events.keys = append(events.keys, fmt.Sprintf("/registry/events/team-%05d/e%07d", i*namespaces/keys, i))
+		}
+
+		check := func(name string, count func(context.Context, API) (int64, error)) {
+			synctest.Test(t, func(t *testing.T) {
+				s := &slowStore{store: events}
+				start := time.Now()
+				got, err := count(t.Context(), s)
+				took := time.Since(start)
+
+				const lastRequest = time.Second / 2 // no pause follows it
+				if got != keys || err != nil || took > 13*time.Second || s.busy > took/4+lastRequest {
+					t.Errorf("%s of %d namespaces: %d keys (%v) after %s, with writers blocked for %s",
+						name, namespaces, got, err, took, s.busy)
+				}
+			})
+		}
+		check("count", func(ctx context.Context, api API) (int64, error) {
+			result, err := New("/registry/events/", 1).Scan(ctx, api)
+			return result.Keys, err
+		})
+		check("estimate", func(ctx context.Context, api API) (int64, error) {
+			estimate, err := EstimateDatabase(ctx, api, 0)
+			if err != nil || estimate.Groups[0].Resource != "events" {
+				return 0, fmt.Errorf("got groups %v: %w", estimate.Groups, err)
 			}
+			return estimate.Keys, nil
 		})
 	}
 }

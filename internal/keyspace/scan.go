@@ -13,7 +13,6 @@ import (
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 // part is a span of keys that is counted with one request. The gaps between parts had no keys in the last scan.
@@ -32,14 +31,15 @@ type scan struct {
 	parts         []part
 	partsLeft     int   // how many more parts the scan may add
 	pageSize      int64 // keys to list per request; 1 except among keys directly under the prefix
-	ungroupedKeys int64 // keys that are in no part because partsLeft reached zero
+	ungroupedKeys int64 // keys that are in no part because partsLeft reached zero or time ran out
 
 	splitPoints []string // sorted keys at which an unknown span is divided before it is searched
 	totalOnly   bool     // count the keys without identifying groups
 
-	requests    int
-	requestTime time.Duration
+	groupsUntil time.Time // if set, the keys that remain at this time count only toward the total
 }
+
+func (s *scan) isLate() bool { return !s.groupsUntil.IsZero() && time.Now().After(s.groupsUntil) }
 
 // splitPointsOf returns keys at which to divide directories whose contents are still unknown. The letters
 // separate the large Kubernetes resources: configmaps, events, pods, replicasets, and secrets.
@@ -111,6 +111,9 @@ func (s *scan) eventParts(ctx context.Context, root string) ([]part, error) {
 // skipped.
 func (s *scan) run(ctx context.Context, from string, known []part) error {
 	for _, p := range known {
+		if s.isLate() {
+			break
+		}
 		if err := s.recount(ctx, from, p); err != nil {
 			return err
 		}
@@ -200,7 +203,7 @@ func (s *scan) explore(ctx context.Context, from, to string) error {
 func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []string) error {
 	for n > 0 {
 		s.partsLeft--
-		if s.partsLeft < 0 {
+		if s.partsLeft < 0 || s.isLate() {
 			s.ungroupedKeys += n
 			return nil
 		}
@@ -338,35 +341,12 @@ func (s *scan) add(p part) {
 	s.parts = append(s.parts, p)
 }
 
-// query returns the number of keys in a span and up to limit of those keys. Because etcd blocks writers
-// while it walks the keys, query follows a request for a large span with a pause of the same duration.
+// query returns the number of keys in a span and up to limit of those keys.
 func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
-	req := etcd.RangeRequest{
-		Span:      etcd.Span{From: []byte(from), To: []byte(to)},
-		Limit:     limit,
-		KeysOnly:  limit > 0,
-		CountOnly: limit == 0,
-	}
-	if from == "" { // etcd rejects an empty key
-		req.From = []byte{0}
-	}
-	if to == "" {
-		req.To = etcd.NoEnd
-	}
-
-	start := time.Now()
+	req := etcd.RangeRequest{Span: spanOf(from, to), Limit: limit, KeysOnly: limit > 0, CountOnly: limit == 0}
 	response, err := s.api.Range(ctx, req)
-	took := time.Since(start)
-	s.requests++
-	s.requestTime += took
 	if err != nil {
 		return 0, nil, err
-	}
-
-	if response.Count > fewKeys {
-		if timeutil.Sleep(ctx, took) != nil {
-			return 0, nil, ctx.Err()
-		}
 	}
 
 	var keys []string
@@ -381,6 +361,18 @@ func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, 
 		return 0, nil, fmt.Errorf("inconsistent range response with %d keys and a count of %d", len(keys), response.Count)
 	}
 	return response.Count, keys, nil
+}
+
+// spanOf returns the span between two keys, where "" stands for the start or the end of the keyspace.
+func spanOf(from, to string) etcd.Span {
+	span := etcd.Span{From: []byte(from), To: []byte(to)}
+	if from == "" { // etcd rejects an empty key
+		span.From = []byte{0}
+	}
+	if to == "" {
+		span.To = etcd.NoEnd
+	}
+	return span
 }
 
 // isSortedWithin reports whether keys are sorted and all lie in the given span.

@@ -4,6 +4,7 @@ package kubernetes
 
 import (
 	"bytes"
+	"encoding/json"
 	"strings"
 )
 
@@ -21,10 +22,23 @@ func IsEncrypted(value []byte) bool {
 	return bytes.HasPrefix(value, []byte(encryptedMarker))
 }
 
-// LooksLikeObject reports whether value appears to be a Kubernetes object in protobuf, JSON, or encrypted
-// form. It does not decode the value.
-func LooksLikeObject(value []byte) bool {
-	return bytes.HasPrefix(value, []byte("k8s")) || bytes.Contains(value, []byte(`"apiVersion"`))
+// IsCoreObject reports whether value is how an API server stores an object of the core API group, such as a
+// Namespace or an Event. path is the end of the key: NAME or NAMESPACE/NAME.
+func IsCoreObject(path string, value []byte) bool {
+	if IsEncrypted(value) || bytes.HasPrefix(value, []byte(protobufMarker)) {
+		return true
+	}
+
+	// JSON has no marker, and other applications imitate the format or keep copies of objects.
+	var object struct {
+		APIVersion, Kind string
+		Metadata         struct{ Namespace, Name, UID string }
+	}
+	if json.Unmarshal(value, &object) != nil {
+		return false
+	}
+	hasMatchingKey := path == strings.TrimPrefix(object.Metadata.Namespace+"/"+object.Metadata.Name, "/")
+	return object.APIVersion == "v1" && object.Kind != "" && object.Metadata.UID != "" && hasMatchingKey
 }
 
 // SecretEncryption describes how a stored Secret is encrypted at rest. It returns either "not encrypted" or

@@ -203,7 +203,7 @@ func TestStatusScatteredObjects(t *testing.T) {
 
 	awaitBytesInUse(t, l, 21<<20)
 	runStatus(t, flagsFor(l, l.Endpoints()...), exitHealthy,
-		`all values.*\n +\d\d% configmaps: 20 MiB in 5,000 keys`,
+		`estimate.*\n +\d\d% configmaps: 20 MiB in 5,000 keys`,
 		`1.0 MiB /registry/configmaps/team-`,
 	)
 }

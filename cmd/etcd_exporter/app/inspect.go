@@ -258,8 +258,7 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 	return storeResult{StoreStatus: store.Status(), config: store.Config, done: done}
 }
 
-// estimate samples the keys to find out what takes up space in the database. If the database is nearly full,
-// it uses the same thorough method as etcd_remediator.
+// estimate samples the keys to find out what takes up space in the database.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizeEstimate {
 	reader := memberForEstimate(o)
 	client := cluster.Client(reader.URL)
@@ -267,20 +266,14 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 		return &sizeEstimate{err: errors.New("no member is responding")}
 	}
 
-	effort := keyspace.Quick
-	isNearlyFull := o.NoSpace() || quotaLevel(&reader.EndpointState) > OK
-	if isNearlyFull {
-		effort = keyspace.Thorough
-	}
-
 	s := &sizeEstimate{}
-	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse, effort)
+	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse)
 
 	// An etcd user who cannot read the whole database may still have access to the configured prefix.
 	prefix := in.config.Keyspaces[0].Prefix
 	if errors.Is(s.err, etcd.ErrPermissionDenied) && strings.HasSuffix(prefix, "/") {
 		s.prefix = prefix
-		s.Estimate, s.err = keyspace.EstimateSizes(ctx, client, prefix, effort)
+		s.Estimate, s.err = keyspace.EstimateSizes(ctx, client, prefix)
 	}
 
 	if s.err != nil && ctx.Err() != nil {

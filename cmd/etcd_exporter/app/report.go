@@ -157,7 +157,6 @@ func publicEstimate(private *estimateFacts) *estimateFacts {
 	public := &estimateFacts{
 		Keys:             private.Keys,
 		Bytes:            private.Bytes,
-		Complete:         private.Complete,
 		UnexplainedBytes: private.UnexplainedBytes,
 		Error:            private.Error,
 	}

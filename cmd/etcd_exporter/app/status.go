@@ -48,7 +48,6 @@ type estimateFacts struct {
 	Prefix           string       `json:"prefix,omitempty"`
 	Keys             *int64       `json:"keys,omitempty"`
 	Bytes            *int64       `json:"bytes,omitempty"`
-	Complete         bool         `json:"all_values_read"`
 	UnexplainedBytes int64        `json:"unexplained_bytes,omitempty"`
 	Groups           []groupSize  `json:"groups,omitempty"`
 	Objects          []objectSize `json:"largest_sampled_keys,omitempty"`
@@ -128,7 +127,6 @@ func (s *sizeEstimate) facts() *estimateFacts {
 		Prefix:           keyName(s.prefix),
 		Keys:             new(s.Keys),
 		Bytes:            new(s.Bytes),
-		Complete:         s.Effort == keyspace.Complete,
 		UnexplainedBytes: s.UnexplainedBytes,
 	}
 

@@ -316,11 +316,7 @@ func (s status) sizeTexts() []string {
 		return append(texts, keys)
 	}
 
-	source := "samples"
-	if e.Complete {
-		source = "all values"
-	}
-	texts = append(texts, fmt.Sprintf("about %s in %s (estimated from %s):", display.Size(*e.Bytes), keys, source))
+	texts = append(texts, fmt.Sprintf("about %s in %s (estimated from samples):", display.Size(*e.Bytes), keys))
 
 	for _, g := range firstN(e.Groups, maxShownItems) {
 		texts = append(texts, fmt.Sprintf("%.0f%% %s: %s in %s",
