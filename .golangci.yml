@@ -57,16 +57,14 @@ linters:
           files: ["${config-path}/cmd/etcd_exporter/**"]
           deny:
             - {pkg: github.com/etcdops/etcdops/cmd/etcd_remediator, desc: the programs do not import each other}
-            - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/remediate, desc: the exporter only reads}
         remediator:
           files: ["${config-path}/cmd/etcd_remediator/**"]
           deny:
             - {pkg: github.com/etcdops/etcdops/cmd/etcd_exporter, desc: the programs do not import each other}
-            - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/collector, desc: the remediator exports its own metrics}
         drill:
-          files: ["${config-path}/drill/**"]
+          files: ["${config-path}/cmd/etcd_restore_drill/**"]
           deny:
             - {pkg: github.com/etcdops/etcdops/cmd, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/collector, desc: the drill imports only internal packages}
@@ -113,7 +111,7 @@ linters:
           deny:
             - {pkg: github.com/prometheus, desc: internal/etcd returns plain types}
         client: # internal/usage and backup/schema.go decode stored records; tests may talk to an etcd of their own
-          files: ["${config-path}/**", "!${config-path}/internal/{etcd,usage}/**", "!${config-path}/internal/backup/schema.go", "!${config-path}/{test,tools,drill}/**", "!$test"]
+          files: ["${config-path}/**", "!${config-path}/internal/{drill,etcd,usage}/**", "!${config-path}/internal/backup/schema.go", "!${config-path}/{test,tools}/**", "!$test"]
           deny:
             - {pkg: go.etcd.io/etcd, desc: only internal/etcd talks to etcd}
             - {pkg: google.golang.org/grpc$, desc: only internal/etcd talks to etcd}
@@ -126,23 +124,27 @@ linters:
             - "!${config-path}/{test,tools}/**"
           deny:
             - {pkg: github.com/etcdops/etcdops/internal/etcd/mutate, desc: only remediate changes etcd}
+        embedded: # internal/drill starts programs, and changes the etcd member that it embeds
+          files: ["${config-path}/**", "!${config-path}/cmd/etcd_restore_drill/**"]
+          deny:
+            - {pkg: github.com/etcdops/etcdops/internal/drill, desc: only etcd_restore_drill embeds an etcd server}
         flags:
-          files: ["${config-path}/**", "!${config-path}/cmd/*/*.go", "!${config-path}/internal/cli/**", "!${config-path}/{test,tools,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/cmd/*/*.go", "!${config-path}/internal/cli/**", "!${config-path}/{test,tools}/**"]
           deny:
             - {pkg: flag$, desc: only the main packages parse flags}
             - {pkg: github.com/alecthomas/kingpin, desc: only the main packages parse flags}
             - {pkg: github.com/prometheus/exporter-toolkit/web/kingpinflag, desc: only the main packages parse flags}
         logs:
-          files: ["${config-path}/**", "!${config-path}/internal/cli/**", "!${config-path}/{test,tools,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/internal/cli/**", "!${config-path}/{test,tools}/**"]
           deny:
             - {pkg: log$, desc: log with log/slog}
             - {pkg: github.com/go-kit/log, desc: log with log/slog}
         exec:
-          files: ["${config-path}/**", "!${config-path}/{test,tools,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/internal/drill/**", "!${config-path}/{test,tools}/**"]
           deny:
-            - {pkg: os/exec, desc: the programs start no other program}
+            - {pkg: os/exec, desc: only the drill starts other programs}
         never:
-          files: ["${config-path}/**", "!${config-path}/{test,tools,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/{test,tools}/**"]
           deny:
             - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: no package-level registry}
 
@@ -200,10 +202,10 @@ linters:
   exclusions:
     presets: [std-error-handling]
     rules:
-      - path: ^(cmd/etcd_\w+|drill/cmd/\w+)/\w+\.go$
+      - path: ^cmd/etcd_\w+/\w+\.go$
         linters: [forbidigo]
         text: only cmd
-      - path: ^(internal/etcd/mutate|drill)/
+      - path: ^internal/(etcd/mutate|drill)/
         linters: [forbidigo]
         text: only mutate
       - path: _test\.go$

@@ -14,7 +14,7 @@ FROM source AS build
 RUN go build -ldflags "$LDFLAGS" -o /out/ ./cmd/etcd_exporter ./cmd/etcd_remediator
 
 FROM source AS build_drill
-RUN go build -ldflags "$LDFLAGS" -o /out/ ./drill/cmd/etcd_restore_drill
+RUN go build -ldflags "$LDFLAGS" -o /out/ ./cmd/etcd_restore_drill
 
 FROM scratch AS base
 COPY --from=source /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

@@ -94,7 +94,7 @@ MIXIN = $(shell find mixin -name '*.jsonnet' -o -name '*.libsonnet')
 UNIT_PACKAGES := ./cmd/... ./collector/... ./internal/... ./remediate/... ./tools/docgen
 QUICK_ETCD := 3.7.3
 QUICK_PACKAGES := ./test/remediator ./test/e2e ./test/rules
-E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./drill/... ./tools/etcd_demo ./tools/etcd_lab ./tools/lab/...
+E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./tools/etcd_demo ./tools/etcd_lab ./tools/lab/...
 QUICK_TESTS = $(shell awk '/^Test/ {gsub("/", "$$/^"); printf "%s^%s$$", separator, $$1; separator = "|"}' test/quick.txt)
 
 # $(call go_test,NAME) runs go test, and records its results for the summary.
@@ -106,7 +106,7 @@ help: ## List the targets.
 	@awk -F ':.*## ' '/^[a-z][a-z0-9-]*:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: $(PROGRAMS:%=$(BIN)/%) $(BIN)/etcd_restore_drill ## Build all binaries into BIN (default: bin/).
+build: $(PROGRAMS:%=$(BIN)/%) ## Build all binaries into BIN (default: bin/).
 
 .PHONY: demo
 demo: bin/etcd_exporter bin/etcd_remediator bin/etcd_demo $(TEST_TOOLS) ## Run the whole stack, cause a problem in etcd, and watch how it is detected and remediated.
@@ -114,9 +114,6 @@ demo: bin/etcd_exporter bin/etcd_remediator bin/etcd_demo $(TEST_TOOLS) ## Run t
 
 bin/etcd_lab bin/etcd_demo: FORCE
 	$(GO) build -o $@ ./tools/$(@F)
-
-$(BIN)/etcd_restore_drill: FORCE
-	$(GO) build -ldflags '$(LDFLAGS)' -o $@ ./drill/cmd/$(@F)
 
 $(BIN)/%: FORCE
 	$(GO) build -ldflags '$(LDFLAGS)' -o $@ ./cmd/$*
@@ -135,7 +132,7 @@ test: unit test-rules bin/etcd_remediator $(JSONNET) ## Run the unit tests, the 
 	@$(call go_test,quick) $(E2EFLAGS) -run='$(QUICK_TESTS)' $(QUICK_PACKAGES)
 	@for name in $$(grep ^Test test/quick.txt); do \
 		grep -qF "\"Test\":\"$$name\"" bin/test-quick.json || { echo "$$name is listed in test/quick.txt, but does not exist"; exit 1; }; \
-		definitions=$$(grep -rl --include='*_test.go' "^func $${name%%/*}(" test drill | wc -l); \
+		definitions=$$(grep -rl --include='*_test.go' "^func $${name%%/*}(" test | wc -l); \
 		((definitions == 1)) || { echo "Several packages define $$name, and make test-all would skip all of them: rename one"; exit 1; }; \
 	done
 	@echo 'Summary of make test:'
@@ -165,7 +162,7 @@ e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all end-to
 .PHONY: e2e-kubernetes
 e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, plus 6 to build the server).
 	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestAPIServer ./test/kubernetes
-	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestKubernetes ./drill/cmd/etcd_restore_drill
+	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestKubernetes ./test/drill
 
 .PHONY: acceptance
 acceptance: acceptance-host $(KUBERNETES_BIN)/kubeadm $(NODE_TOOLS) ## Run the documented commands on three real Kubernetes nodes (needs root, Debian 12 and cgroup v1). Use SCENARIO=REGEXP to select scenarios.
@@ -250,11 +247,11 @@ lint: $(GOLANGCI_LINT) $(ACTIONLINT) ## Lint the code and the workflows, and che
 	@$(GOLANGCI_LINT) run ./...
 	@$(ACTIONLINT) .github/workflows/*.yml
 	@deps=$$($(GO) list -deps ./cmd/etcd_exporter); \
-	if grep -E '/(remediate|internal/etcd/mutate)(/|$$)' <<<"$$deps"; then echo 'etcd_exporter links code that changes etcd'; exit 1; fi
+	if grep -E '/(remediate|internal/drill|internal/etcd/mutate)(/|$$)' <<<"$$deps"; then echo 'etcd_exporter links code that changes etcd'; exit 1; fi
 
 .PHONY: vulncheck
 vulncheck: $(GOVULNCHECK) ## Check the three binaries for known vulnerabilities (downloads Go's vulnerability database).
-	$(GOVULNCHECK) $(VULNCHECK_FLAGS) -tags=$(TAGS) ./cmd/... ./drill/...
+	$(GOVULNCHECK) $(VULNCHECK_FLAGS) -tags=$(TAGS) ./cmd/...
 
 .PHONY: fmt
 fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format the Go files and the mixin.

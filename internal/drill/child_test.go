@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package drill
 
 import (
 	"context"
@@ -16,26 +16,26 @@ import (
 // signal, and a child that never started are not, but a timeout or any other etcd exit is.
 func TestResult(t *testing.T) {
 	timeout, cancel := context.WithCancelCause(t.Context())
-	cancel(ErrTimeout)
-	starting := Result{Stage: StageStart}
+	cancel(errTimeout)
+	starting := childResult{Stage: stageStart}
 
 	for name, test := range map[string]struct {
-		result      Result
+		result      childResult
 		ctx         context.Context
 		exit        string // shell command that exits the way the child did
 		stderr      string
-		wantFailure string // part of the expected FailedError
+		wantFailure string // part of the expected failedError
 		wantErr     string // part of any other expected error
 	}{
 		"success": {
-			result: Result{Stage: StageEnd},
+			result: childResult{Stage: stageEnd},
 		},
 		"checksum mismatch": {
-			result:      Result{Stage: StageRestore, Failure: "expected sha256"},
+			result:      childResult{Stage: stageRestore, Failure: "expected sha256"},
 			wantFailure: "restore: expected sha256",
 		},
 		"full disk": {
-			result:  Result{Stage: StageRestore, Failure: "write x: no space left on device", SystemFailure: true},
+			result:  childResult{Stage: stageRestore, Failure: "write x: no space left on device", SystemFailure: true},
 			wantErr: "no space left",
 		},
 		"full disk in the log": {
@@ -77,12 +77,12 @@ func TestResult(t *testing.T) {
 			result:      starting,
 			ctx:         timeout,
 			exit:        "kill -KILL $$",
-			wantFailure: ErrTimeout.Error(),
+			wantFailure: errTimeout.Error(),
 		},
 		"timeout before the first stage": {
 			ctx:     timeout,
 			exit:    "kill -KILL $$",
-			wantErr: ErrTimeout.Error(),
+			wantErr: errTimeout.Error(),
 		},
 		"child did not start": {
 			exit:    "exit 2",
@@ -104,11 +104,11 @@ func TestResult(t *testing.T) {
 			continue
 		}
 
-		_, failed := errors.AsType[*FailedError](err)
+		_, failed := errors.AsType[*failedError](err)
 		text := fmt.Sprint(err)
 		wantFailed := test.wantFailure != ""
 		if failed != wantFailed || !strings.Contains(text, wantText) {
-			t.Errorf("%s: got %q (FailedError: %t), want %q", name, text, failed, wantText)
+			t.Errorf("%s: got %q (failedError: %t), want %q", name, text, failed, wantText)
 		}
 		if strings.Contains(text, "\x1b") || !utf8.ValidString(text) || strings.Contains(text, "c2VjcmV0") {
 			t.Errorf("%s: control characters or a secret in %q", name, text)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package drill
 
 import (
 	"bytes"
@@ -15,25 +15,26 @@ import (
 	"strings"
 	"syscall"
 	"time"
-	"unicode"
+
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 const (
-	tailBytes      = 32 << 10        // trailing bytes of stderr to keep
-	maxReasonBytes = 300             // length limit for a failure reason
-	waitDelay      = 5 * time.Second // how long to wait for the pipes of a killed child to close
+	tailBytes       = 32 << 10        // trailing bytes of stderr to keep
+	maxReasonLength = 300             // length limit for a failure reason
+	waitDelay       = 5 * time.Second // how long to wait for the pipes of a killed child to close
 )
 
-// FailedError means that the snapshot cannot be restored. Any other error means that the drill could not
+// failedError means that the snapshot cannot be restored. Any other error means that the drill could not
 // run, so nothing is known about the snapshot.
-type FailedError struct{ error }
+type failedError struct{ error }
 
-// FailedErrorf formats a message like fmt.Errorf and returns it as a FailedError.
-func FailedErrorf(format string, args ...any) error { return &FailedError{fmt.Errorf(format, args...)} }
+// failedErrorf formats a message like fmt.Errorf and returns it as a failedError.
+func failedErrorf(format string, args ...any) error { return &failedError{fmt.Errorf(format, args...)} }
 
-// ErrTimeout is the context's cancellation cause when --timeout expires. A timeout after the child has
+// errTimeout is the context's cancellation cause when --timeout expires. A timeout after the child has
 // started counts as a failed drill. Any other cancellation means that the drill could not run.
-var ErrTimeout = errors.New("exceeded --timeout")
+var errTimeout = errors.New("exceeded --timeout")
 
 var (
 	// panicLine matches the first line that a crashing process prints.
@@ -42,13 +43,13 @@ var (
 	systemErrorPattern = regexp.MustCompile(`no space left on device|out of memory|cannot allocate memory`)
 )
 
-// Run restores a snapshot in a child process whose working directory is dir. The child keeps lock open
-// until it exits. Run calls onStage at the start of each stage and returns after the child has exited. The
-// error is a FailedError if the snapshot cannot be restored or the restore times out.
-func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func(Stage)) (Result, error) {
-	cmd, err := childCommand(ctx, dir, lock, r)
+// runChild restores a snapshot in a child process whose working directory is dir. The child keeps dir locked
+// until it exits. runChild calls onStage at the start of each stage and returns after the child has exited. The
+// error is a failedError if the snapshot cannot be restored or the restore times out.
+func runChild(ctx context.Context, dir *workDir, r childRequest, onStage func(Stage)) (childResult, error) {
+	cmd, err := childCommand(ctx, dir, r)
 	if err != nil {
-		return Result{}, err
+		return childResult{}, err
 	}
 	var stderr tailBuffer
 	cmd.Stderr = &stderr
@@ -56,19 +57,19 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 	// Nothing is written to stdin. The child uses the pipe only to detect that this process has exited.
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
-		return Result{}, err
+		return childResult{}, err
 	}
 	defer stdin.Close()
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
-		return Result{}, err
+		return childResult{}, err
 	}
 	if err := cmd.Start(); err != nil {
-		return Result{}, err
+		return childResult{}, err
 	}
 
 	// The child reports its result so far at the start of each stage, so the last report is the most complete.
-	var result Result
+	var result childResult
 	decoder := json.NewDecoder(stdout)
 	for decoder.Decode(&result) == nil {
 		onStage(result.Stage)
@@ -80,7 +81,7 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 }
 
 // childCommand returns the command that runs the current binary as the child.
-func childCommand(ctx context.Context, dir string, lock *os.File, r Request) (*exec.Cmd, error) {
+func childCommand(ctx context.Context, dir *workDir, r childRequest) (*exec.Cmd, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -92,9 +93,9 @@ func childCommand(ctx context.Context, dir string, lock *os.File, r Request) (*e
 
 	cmd := exec.CommandContext(ctx, binary) //nolint:gosec // the current binary
 	cmd.Args = []string{childName, string(request)}
-	cmd.Dir = dir
+	cmd.Dir = dir.path
 	cmd.Env = []string{"GOTRACEBACK=none"} // do not pass on the environment, which may contain secrets
-	cmd.ExtraFiles = []*os.File{lock}
+	cmd.ExtraFiles = []*os.File{dir.lock}
 
 	// etcd may make the child exit at any time, and kube-apiserver must not outlive the child. Give the
 	// child its own process group so that the whole group can be killed at the end.
@@ -104,16 +105,16 @@ func childCommand(ctx context.Context, dir string, lock *os.File, r Request) (*e
 	return cmd, nil
 }
 
-// toError returns nil if the child completed all stages. Otherwise, it returns a FailedError if the
+// toError returns nil if the child completed all stages. Otherwise, it returns a failedError if the
 // snapshot is at fault or the drill timed out, and a plain error if the drill could not run.
-func (r Result) toError(ctx context.Context, exit error, stderr string) error {
-	if r.Stage == StageEnd {
+func (r childResult) toError(ctx context.Context, exit error, stderr string) error {
+	if r.Stage == stageEnd {
 		return nil
 	}
 
 	started := r.Stage != ""
-	if started && errors.Is(context.Cause(ctx), ErrTimeout) {
-		return FailedErrorf("%s: %w", r.Stage, ErrTimeout)
+	if started && errors.Is(context.Cause(ctx), errTimeout) {
+		return failedErrorf("%s: %w", r.Stage, errTimeout)
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -132,7 +133,7 @@ func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	case hostAtFault:
 		return fmt.Errorf("%s: %s", r.Stage, reason)
 	default:
-		return FailedErrorf("%s: %s", r.Stage, reason)
+		return failedErrorf("%s: %s", r.Stage, reason)
 	}
 }
 
@@ -171,20 +172,9 @@ func exitReason(stderr string) string {
 	return oneLine(cmp.Or(reason, "no reason logged"))
 }
 
-// oneLine reduces text to a single printable line of at most maxReasonBytes.
+// oneLine reduces text to a single printable line of limited length.
 func oneLine(text string) string {
-	text = strings.ToValidUTF8(text, "?")
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, text)
-	text = strings.Join(strings.Fields(text), " ") // collapse runs of spaces
-
-	// Truncating may split a multibyte character, so drop any partial character at the end.
-	text = text[:min(len(text), maxReasonBytes)]
-	return strings.ToValidUTF8(text, "")
+	return display.Sanitize(strings.Join(strings.Fields(text), " "), maxReasonLength)
 }
 
 // tailBuffer is a writer that keeps only the end of its input. The buffer must not be an embedded field,

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package member restores a snapshot and starts an etcd member (and optionally a kube-apiserver) on the
-// restored data. The work is done in a child process running the same binary, because etcd exits on many
-// errors and the parent must survive to report the error and remove the data.
-package member
+package drill
 
 import (
 	"context"
@@ -34,19 +31,17 @@ import (
 // makes the child easy to recognize in ps.
 const childName = "etcdops-restored-member"
 
-// Request tells the child what to do. It is passed as a JSON command-line argument.
-type Request struct {
-	// Snapshot is the name of an uncompressed snapshot file in the working directory.
-	Snapshot string
-	// Size is the size of that file in bytes.
+// childRequest tells the child what to do. It is passed as a JSON command-line argument.
+type childRequest struct {
+	// Size is the size of the snapshot in bytes.
 	Size int64
-	// APIServer configures the kube-apiserver to start. If it is nil, none is started.
-	APIServer *APIServer
+	// APIServer configures the kube-apiserver to start.
+	APIServer APIServer
 }
 
-// Result describes what the child has found in the restored member so far. The child writes the result to
+// childResult describes what the child has found in the restored member so far. The child writes the result to
 // stdout as JSON at the start of each stage and again when it finishes.
-type Result struct {
+type childResult struct {
 	// Stage is the current stage, or the stage that failed.
 	Stage Stage
 	// Revision is the member's revision right after the restore.
@@ -61,7 +56,7 @@ type Result struct {
 	// Objects is the number of objects that kube-apiserver returned.
 	Objects int64
 	// Unreadable describes the objects that kube-apiserver did not return.
-	Unreadable []UnreadableObjects
+	Unreadable []unreadableObjects
 	// Object is the object that APIServer.Get selects, as YAML.
 	Object string
 
@@ -77,16 +72,16 @@ type Stage string
 
 // The stages, in the order in which they run.
 const (
-	StageRestore   Stage = "restore"
-	StageStart     Stage = "start etcd"
-	StageRead      Stage = "read keys"
-	StageAPIServer Stage = "start kube-apiserver"
-	StageObjects   Stage = "read objects"
-	StageEnd       Stage = "end"
+	stageRestore   Stage = "restore"
+	stageStart     Stage = "start etcd"
+	stageRead      Stage = "read keys"
+	stageAPIServer Stage = "start kube-apiserver"
+	stageObjects   Stage = "read objects"
+	stageEnd       Stage = "end"
 )
 
-// RunIfChild does the child's work and returns true if this process was started by Run. Binaries that use
-// Run, including tests, must call RunIfChild before parsing their flags and exit if it returns true.
+// RunIfChild does the child's work and returns true if this process was started by a drill. A program that
+// runs drills must call RunIfChild before parsing its flags and exit if it returns true.
 func RunIfChild(ctx context.Context) (child bool) {
 	if len(os.Args) != 2 || os.Args[0] != childName {
 		return false
@@ -98,7 +93,7 @@ func RunIfChild(ctx context.Context) (child bool) {
 		_ = syscall.Kill(0, syscall.SIGKILL)
 	}()
 
-	var r Request
+	var r childRequest
 	if err := json.Unmarshal([]byte(os.Args[1]), &r); err != nil {
 		fmt.Fprintln(os.Stderr, "fatal error: read the request:", err)
 		return true
@@ -110,7 +105,7 @@ func RunIfChild(ctx context.Context) (child bool) {
 		diskFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 		m.result.SystemFailure = diskFull || errors.Is(err, errKilled)
 	}
-	m.beginStage(StageEnd)
+	m.beginStage(stageEnd)
 	return true
 }
 
@@ -144,21 +139,21 @@ const (
 type member struct {
 	client    *clientv3.Client
 	kv        mvcc.KV
-	result    Result
+	result    childResult
 	keyCounts map[string]int64 // number of keys for each Kubernetes resource
 	isCustom  map[string]bool  // resources that have a CustomResourceDefinition
 }
 
 // runStages runs all stages in order. Nothing else may use the current directory while it runs.
-func (m *member) runStages(ctx context.Context, r Request) error {
+func (m *member) runStages(ctx context.Context, r childRequest) error {
 	log := quietLogger(os.Stderr)
 
-	m.beginStage(StageRestore)
-	if err := restore(log, r); err != nil {
+	m.beginStage(stageRestore)
+	if err := restore(log); err != nil {
 		return err
 	}
 
-	m.beginStage(StageStart)
+	m.beginStage(stageStart)
 	etcd, err := startEtcd(log, r)
 	if err != nil {
 		return err
@@ -184,16 +179,16 @@ func (m *member) runStages(ctx context.Context, r Request) error {
 		return err
 	}
 
-	m.beginStage(StageRead)
+	m.beginStage(stageRead)
 	// The range starts at the smallest key, and an empty end means that it has no upper bound.
 	err = m.forEachKey(ctx, []byte{0}, []byte{}, func(kv *mvccpb.KeyValue) {
 		m.result.Keys++
 		m.countKey(kv.Key)
 	})
-	if err != nil || r.APIServer == nil {
+	if err != nil || r.APIServer.Binary == "" {
 		return err
 	}
-	return m.checkObjects(ctx, *r.APIServer)
+	return m.checkObjects(ctx, r.APIServer)
 }
 
 // disarm disarms the alarms that were restored from the snapshot, like `etcdctl alarm disarm`. While an
@@ -237,10 +232,10 @@ func (m *member) forEachKey(ctx context.Context, start, end []byte, fn func(*mvc
 
 // restore creates a data directory the way `etcdutl snapshot restore` does, including the SHA-256 check.
 // It then removes the snapshot's copy to free disk space and disables authentication.
-func restore(log *zap.Logger, r Request) error {
+func restore(log *zap.Logger) error {
 	peer := "unix://peer.sock" // required, but nothing listens on it
 	err := snapshot.NewV3(log).Restore(snapshot.RestoreConfig{
-		SnapshotPath:        r.Snapshot,
+		SnapshotPath:        copyName,
 		Name:                memberName,
 		OutputDataDir:       dataDir,
 		PeerURLs:            []string{peer},
@@ -251,7 +246,7 @@ func restore(log *zap.Logger, r Request) error {
 		return fmt.Errorf("create the data directory: %w", err)
 	}
 
-	if err := os.Remove(r.Snapshot); err != nil {
+	if err := os.Remove(copyName); err != nil {
 		return fmt.Errorf("remove the copy of the snapshot: %w", err)
 	}
 	return disableAuth(log)
@@ -277,7 +272,7 @@ func disableAuth(log *zap.Logger) error {
 }
 
 // startEtcd starts a single-member cluster. It listens only on a Unix socket, not on any port.
-func startEtcd(log *zap.Logger, r Request) (*embed.Etcd, error) {
+func startEtcd(log *zap.Logger, r childRequest) (*embed.Etcd, error) {
 	client := url.URL{Scheme: "unix", Host: socket}
 	peer := url.URL{Scheme: "unix", Host: "peer.sock"}
 

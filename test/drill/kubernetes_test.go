@@ -2,7 +2,7 @@
 
 //go:build slow
 
-package main
+package drill
 
 import (
 	"bytes"
@@ -26,7 +26,6 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/test/drilltest"
 	"github.com/etcdops/etcdops/tools/lab"
 	"github.com/etcdops/etcdops/tools/lab/child"
 	"github.com/etcdops/etcdops/tools/lab/stack"
@@ -56,11 +55,11 @@ type cluster struct {
 func newCluster(t testing.TB) *cluster {
 	t.Helper()
 	l, err := lab.Start(t.Context(), lab.Options{Members: 1, TLS: lab.Plain})
-	drilltest.Must(t, err)
-	t.Cleanup(func() { drilltest.Must(t, l.Close()) })
+	must(t, err)
+	t.Cleanup(func() { must(t, l.Close()) })
 
-	program, err := stack.Tool(filepath.Join("..", "..", ".."), "kube-apiserver")
-	drilltest.Must(t, err)
+	program, err := stack.Tool(repositoryRoot, "kube-apiserver")
+	must(t, err)
 	return &cluster{TB: t, Lab: l, program: program, dir: t.TempDir()}
 }
 
@@ -81,7 +80,7 @@ resources:
 	}
 
 	name := filepath.Join(c.dir, strings.Join(keys, "-")+".yaml")
-	drilltest.Must(c, os.WriteFile(name, []byte(text), 0o600))
+	must(c, os.WriteFile(name, []byte(text), 0o600))
 	return name
 }
 
@@ -91,11 +90,11 @@ func (c *cluster) withAPIServer(encryption string, fn func()) {
 	_, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
 	keyFile := filepath.Join(c.dir, "sa.key")
 	tokens := filepath.Join(c.dir, "tokens.csv")
-	drilltest.Must(c, err, os.WriteFile(keyFile, key, 0o600),
+	must(c, err, os.WriteFile(keyFile, key, 0o600),
 		os.WriteFile(tokens, []byte("token,admin,admin,system:masters\n"), 0o600))
 
 	address, release, err := lab.FreeAddress()
-	drilltest.Must(c, err)
+	must(c, err)
 	defer release()
 	c.address = address
 
@@ -113,7 +112,7 @@ func (c *cluster) withAPIServer(encryption string, fn func()) {
 		"--service-cluster-ip-range=10.43.0.0/16",
 		"--encryption-provider-config="+encryption)
 	process, err := child.Start(cmd)
-	drilltest.Must(c, err)
+	must(c, err)
 	defer func() { _ = process.Stop(20 * time.Second) }()
 
 	c.await("/readyz")
@@ -154,28 +153,28 @@ func (c *cluster) send(method, path, contentType, body string) (string, error) {
 // await waits until a GET request for path succeeds.
 func (c *cluster) await(path string) {
 	c.Helper()
-	drilltest.Must(c, stack.Await(c.Context(), deadline, path, func() error {
+	must(c, stack.Await(c.Context(), deadline, path, func() error {
 		return c.request(http.MethodGet, path, "")
 	}))
 }
 
 func (c *cluster) create(path, format string, args ...any) {
 	c.Helper()
-	drilltest.Must(c, c.request(http.MethodPost, path, fmt.Sprintf(format, args...)))
+	must(c, c.request(http.MethodPost, path, fmt.Sprintf(format, args...)))
 }
 
 // takeSnapshot applies ops directly to etcd, saves a snapshot, and returns the snapshot's path.
 func (c *cluster) takeSnapshot(name string, ops ...clientv3.Op) string {
 	c.Helper()
 	client, err := c.Client()
-	drilltest.Must(c, err)
+	must(c, err)
 	for _, op := range ops {
 		_, err := client.Do(c.Context(), op)
-		drilltest.Must(c, err)
+		must(c, err)
 	}
 
 	file := filepath.Join(c.dir, name+".db")
-	drilltest.Must(c, c.Snapshot(c.Context(), file))
+	must(c, c.Snapshot(c.Context(), file))
 	return file
 }
 
@@ -200,8 +199,7 @@ func (c *cluster) runDrill(snapshot, encryption string, args ...string) drillOut
 		"--encryption-provider-config="+encryption)
 
 	var out, log bytes.Buffer
-	cmd := isolatedCommand(c.Context(), os.Args[0], args...)
-	cmd.Env = append(os.Environ(), runMainEnv+"=1")
+	cmd := isolatedCommand(c.Context(), drillBinary, args...)
 	cmd.Stdout = &out
 	cmd.Stderr = &log
 	err := cmd.Run()
@@ -303,7 +301,7 @@ func TestKubernetes(t *testing.T) {
 
 	complete, err := os.ReadFile(good)
 	truncated := filepath.Join(c.dir, "truncated.db")
-	drilltest.Must(t, err, os.WriteFile(truncated, complete[:len(complete)/2], 0o600))
+	must(t, err, os.WriteFile(truncated, complete[:len(complete)/2], 0o600))
 
 	for _, test := range []struct {
 		name       string
@@ -409,9 +407,9 @@ func BenchmarkKubernetes(b *testing.B) {
 			})
 
 			client, err := c.Client()
-			drilltest.Must(b, err)
+			must(b, err)
 			first, err := client.Get(b.Context(), "/registry/configmaps/default/settings-000000")
-			drilltest.Must(b, err)
+			must(b, err)
 
 			// Write the copies directly to etcd, which is much faster than going through the API server.
 			const batchSize = 100 // etcd allows 128 operations per transaction by default
@@ -423,7 +421,7 @@ func BenchmarkKubernetes(b *testing.B) {
 					ops = append(ops, clientv3.OpPut("/registry/configmaps/default/"+name, value))
 				}
 				_, err := client.Txn(b.Context()).Then(ops...).Commit()
-				drilltest.Must(b, err)
+				must(b, err)
 			}
 
 			snapshot := c.takeSnapshot("large")

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package drill
 
 import (
 	"testing"
@@ -53,25 +53,25 @@ func TestReasons(t *testing.T) {
 			name:  "missing encryption key",
 			value: "k8s:enc:aescbc:v1:a:x",
 			err:   `unable to transform key "/registry/secrets/default/s": no matching key was found for the provided AES transformer`,
-			want:  ReasonEncryption,
+			want:  reasonEncryption,
 		},
 		{
 			name:  "encrypted value with an unknown version",
 			value: "k8s:enc:aescbc:v1:a:x",
 			err:   `no kind "Secret" is registered for version "v9" in scheme "pkg/runtime/scheme.go:111"`,
-			want:  ReasonUnknownAPI,
+			want:  reasonUnknownAPI,
 		},
 		{
 			name:  "plain value with an unknown version",
 			value: `{"apiVersion": "apps/v3"}`,
 			err:   `no kind "Deployment" is registered for version "apps/v3" in scheme "pkg/runtime/scheme.go:111"`,
-			want:  ReasonUnknownAPI,
+			want:  reasonUnknownAPI,
 		},
 		{
 			name:  "garbage",
 			value: "k8s",
 			err:   "illegal base64 data at input byte 0",
-			want:  ReasonUndecodable,
+			want:  reasonUndecodable,
 		},
 	} {
 		if got := reasonOf([]byte(test.value), test.err); got != test.want {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package drill
 
 import (
 	"bytes"
@@ -30,11 +30,11 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// UnreadableObjects describes objects that kube-apiserver did not return, grouped by resource and reason.
-type UnreadableObjects struct {
+// unreadableObjects describes objects that kube-apiserver did not return, grouped by resource and reason.
+type unreadableObjects struct {
 	// Resource is the name of the resource as it appears in etcd keys.
 	Resource string
-	// Reason is one of the Reason constants.
+	// Reason is one of the reason constants.
 	Reason string
 	// Objects is the number of affected objects.
 	Objects int64
@@ -44,12 +44,12 @@ type UnreadableObjects struct {
 
 // Reasons that kube-apiserver may fail to return an object.
 const (
-	ReasonEncryption   = "encryption_key"     // an encrypted value is unreadable, usually because its key is missing
-	ReasonNoDefinition = "no_definition"      // a custom resource has no CustomResourceDefinition
-	ReasonUnknownAPI   = "unknown_api"        // kube-apiserver does not serve the resource or version
-	ReasonUndecodable  = "undecodable"        // any other error
-	ReasonMissing      = "missing"            // the object has a key but is not listed
-	ReasonWebhook      = "conversion_webhook" // not checked because the drill does not call webhooks
+	reasonEncryption   = "encryption_key"     // an encrypted value is unreadable, usually because its key is missing
+	reasonNoDefinition = "no_definition"      // a custom resource has no CustomResourceDefinition
+	reasonUnknownAPI   = "unknown_api"        // kube-apiserver does not serve the resource or version
+	reasonUndecodable  = "undecodable"        // any other error
+	reasonMissing      = "missing"            // the object has a key but is not listed
+	reasonWebhook      = "conversion_webhook" // not checked because the drill does not call webhooks
 )
 
 const (
@@ -169,9 +169,9 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 				return fmt.Errorf("list %s: %w", name, err)
 			}
 		case strings.Contains(name, "."): // the name includes an API group, as a custom resource's does
-			m.addUnreadable(name, ReasonNoDefinition, m.keyCounts[name], "")
+			m.addUnreadable(name, reasonNoDefinition, m.keyCounts[name], "")
 		default:
-			m.addUnreadable(name, ReasonUnknownAPI, m.keyCounts[name], "")
+			m.addUnreadable(name, reasonUnknownAPI, m.keyCounts[name], "")
 		}
 	}
 	return nil
@@ -179,7 +179,7 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 
 // addUnreadable records in the result that some of a resource's objects were not returned.
 func (m *member) addUnreadable(resource, reason string, objects int64, example string) {
-	m.result.Unreadable = append(m.result.Unreadable, UnreadableObjects{
+	m.result.Unreadable = append(m.result.Unreadable, unreadableObjects{
 		Resource: resource,
 		Reason:   reason,
 		Objects:  objects,
@@ -211,7 +211,7 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 		_, isAPIError := errors.AsType[*apierrors.StatusError](err)
 		switch {
 		case isAPIError && strings.Contains(err.Error(), "conversion webhook"):
-			m.addUnreadable(r.storedName, ReasonWebhook, m.keyCounts[r.storedName], err.Error())
+			m.addUnreadable(r.storedName, reasonWebhook, m.keyCounts[r.storedName], err.Error())
 			return nil
 		case isAPIError:
 			return m.readEach(ctx, client, r, err)
@@ -229,7 +229,7 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 	m.result.Resources++
 	m.result.Objects += count
 	if missing := m.keyCounts[r.storedName] - count; missing != 0 {
-		m.addUnreadable(r.storedName, ReasonMissing, missing, "")
+		m.addUnreadable(r.storedName, reasonMissing, missing, "")
 	}
 	return nil
 }
@@ -238,7 +238,7 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 // whole list, so readEach reads the objects one at a time and records which are unreadable. If every
 // object turns out to be readable, it returns listErr.
 func (m *member) readEach(ctx context.Context, client metadata.Getter, r resource, listErr error) error {
-	byReason := map[string]*UnreadableObjects{}
+	byReason := map[string]*unreadableObjects{}
 	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.storedName)
 	end := clientv3.GetPrefixRangeEnd(prefix)
 
@@ -253,7 +253,7 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 		reason := reasonOf(kv.Value, err.Error())
 		if byReason[reason] == nil {
 			example := path.Join(key.Namespace, key.Name) + ": " + err.Error()
-			byReason[reason] = &UnreadableObjects{Resource: r.storedName, Reason: reason, Example: oneLine(example)}
+			byReason[reason] = &unreadableObjects{Resource: r.storedName, Reason: reason, Example: oneLine(example)}
 		}
 		byReason[reason].Objects++
 	})
@@ -271,11 +271,11 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 func reasonOf(value []byte, message string) string {
 	switch {
 	case strings.Contains(message, "is registered for version"), strings.Contains(message, "invalid group/version"):
-		return ReasonUnknownAPI
+		return reasonUnknownAPI
 	case kubernetes.IsEncrypted(value):
-		return ReasonEncryption
+		return reasonEncryption
 	}
-	return ReasonUndecodable
+	return reasonUndecodable
 }
 
 // getYAML returns an object as YAML that `kubectl create` accepts.

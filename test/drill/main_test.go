@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+// Package drill runs etcd_restore_drill as a process on snapshots of real etcd members.
+package drill
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -16,28 +16,49 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/drill/internal/member"
 	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/test/drilltest"
 	"github.com/etcdops/etcdops/tools/lab"
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
-// runMainEnv is an environment variable that makes the test binary run main.
-const runMainEnv = "ETCD_RESTORE_DRILL_TEST"
+const (
+	repositoryRoot = "../.."
 
-// deadline limits every wait. It is reached only when a test is failing.
-const deadline = 3 * time.Minute
+	// deadline limits every wait. It is reached only when a test is failing.
+	deadline = 3 * time.Minute
+)
+
+// The documented exit statuses.
+const (
+	exitSuccess = 0
+	exitFailed  = 1
+	exitNotRun  = 2
+)
+
+// drillBinary is the path of the binary under test.
+var drillBinary string
 
 func TestMain(m *testing.M) {
-	if os.Getenv(runMainEnv) != "" {
-		main()
-		return
+	dir, err := os.MkdirTemp("", "etcdops-drill-")
+	if err != nil {
+		panic(err)
 	}
-	if member.RunIfChild(context.Background()) {
-		return
+	defer os.RemoveAll(dir)
+
+	if err := stack.Build(repositoryRoot, dir, "etcd_restore_drill"); err != nil {
+		panic(err)
 	}
-	os.Exit(m.Run())
+	drillBinary = filepath.Join(dir, "etcd_restore_drill")
+
+	m.Run()
+}
+
+// runProgram runs etcd_restore_drill and returns its exit status and output.
+func runProgram(t *testing.T, args ...string) (status int, output string) {
+	t.Helper()
+	status, stdout, stderr, err := stack.RunProgram(t.Context(), drillBinary, args...)
+	must(t, err)
+	return status, stdout + stderr
 }
 
 // testDir is a directory that contains a configuration file, a backup store, and a working directory.
@@ -47,7 +68,7 @@ func newTestDir(t *testing.T) testDir {
 	t.Helper()
 	s := testDir(t.TempDir())
 	for _, name := range []string{"backups", "work", "state"} {
-		drilltest.Must(t, os.Mkdir(s.path(name), 0o700))
+		must(t, os.Mkdir(s.path(name), 0o700))
 	}
 
 	const config = `clusters:
@@ -57,7 +78,7 @@ func newTestDir(t *testing.T) testDir {
       - {name: local, path: backups, drill_result_file: state/local.json}
       - {name: offsite, path: elsewhere}
 `
-	drilltest.Must(t, os.WriteFile(s.path("etcdops.yml"), []byte(config), 0o600))
+	must(t, os.WriteFile(s.path("etcdops.yml"), []byte(config), 0o600))
 	return s
 }
 
@@ -71,53 +92,58 @@ func (s testDir) args() []string {
 func (s testDir) leftovers(t *testing.T) int {
 	t.Helper()
 	left, err := os.ReadDir(s.path("work"))
-	drilltest.Must(t, err)
+	must(t, err)
 	return len(left)
 }
 
-// run runs a drill, checks its exit status, and returns the contents of the result file.
-func (s testDir) run(t *testing.T, want int) backup.DrillResult {
+// with adds a file to the backup store.
+func (s testDir) with(t *testing.T, name string, data []byte) testDir {
 	t.Helper()
-	var log bytes.Buffer
-	if status := run(t.Context(), s.args(), &log, &log); status != want {
-		t.Fatalf("exit status %d, want %d:\n%s", status, want, &log)
+	file := s.path("backups/" + name)
+	past := time.Now().Add(-time.Hour) // a recently modified file may still be incomplete
+	must(t, os.WriteFile(file, data, 0o600), os.Chtimes(file, past, past))
+	return s
+}
+
+// run runs a drill, checks its exit status and that it leaves no files behind, and returns the contents of
+// the result file and the log.
+func (s testDir) run(t *testing.T, want int) (backup.DrillResult, string) {
+	t.Helper()
+	before := s.leftovers(t)
+	status, log := runProgram(t, s.args()...)
+	if status != want || s.leftovers(t) > before {
+		t.Fatalf("exit status %d and %d leftover files, want %d and none:\n%s", status, s.leftovers(t), want, log)
 	}
 
 	result, err := backup.ReadDrillResult(s.path("state/local.json"))
-	drilltest.Must(t, err)
-	return result
+	must(t, err)
+	return result, log
 }
 
 // TestDrill runs a series of drills: a success, a failure, two that are interrupted, and a final drill
 // that cleans up what the interrupted drills left behind.
 func TestDrill(t *testing.T) {
 	s := newTestDir(t)
-	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
-	drilltest.Must(t, err)
-	write := func(data []byte) {
-		file := s.path("backups/etcd.db")
-		past := time.Now().Add(-time.Hour) // a recently modified file may still be incomplete
-		drilltest.Must(t, os.WriteFile(file, data, 0o600), os.Chtimes(file, past, past))
-	}
+	good := newSnapshot(t, lab.DefaultVersion, nil)
 
-	write(good)
-	result := s.run(t, exitSuccess)
+	s.with(t, "etcd.db", good)
+	result, _ := s.run(t, exitSuccess)
 	if !result.Success || result.Store != "local" || result.Snapshot != "etcd.db" {
 		t.Errorf("got %+v, want a success for etcd.db in store local", result)
 	}
-	if result.Keys != drilltest.Keys || result.Revision != drilltest.Revision {
-		t.Errorf("got %+v, want %d keys at revision %d", result, drilltest.Keys, drilltest.Revision)
+	if result.Keys != snapshotKeys || result.Revision != snapshotRevision {
+		t.Errorf("got %+v, want %d keys at revision %d", result, snapshotKeys, snapshotRevision)
 	}
 
 	bad := bytes.Clone(good)
 	bad[len(bad)/2] ^= 1
-	write(bad)
-	failed := s.run(t, exitFailed)
+	s.with(t, "etcd.db", bad)
+	failed, _ := s.run(t, exitFailed)
 	if failed.Success || !strings.Contains(failed.Reason, "checksum_mismatch") || s.leftovers(t) > 0 {
 		t.Errorf("got %+v and %d leftover files, want a checksum mismatch and no files", failed, s.leftovers(t))
 	}
 
-	write(good)
+	s.with(t, "etcd.db", good)
 	expectUnchanged := func() {
 		t.Helper()
 		if after, err := backup.ReadDrillResult(s.path("state/local.json")); err != nil || !reflect.DeepEqual(after, failed) {
@@ -136,7 +162,7 @@ func TestDrill(t *testing.T) {
 
 	// A killed drill's child keeps the directory locked until it notices that the parent is gone, so
 	// retry.
-	drilltest.Must(t, stack.Await(t.Context(), deadline, "a later drill cleans up", func() error {
+	must(t, stack.Await(t.Context(), deadline, "a later drill cleans up", func() error {
 		s.run(t, exitSuccess)
 		if n := s.leftovers(t); n > 0 {
 			return fmt.Errorf("%d files are left", n)
@@ -149,11 +175,10 @@ func TestDrill(t *testing.T) {
 func (s testDir) interrupt(t *testing.T, signal syscall.Signal, want int) {
 	t.Helper()
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), os.Args[0], s.args()...)
-	cmd.Env = append(os.Environ(), runMainEnv+"=1")
+	cmd := exec.CommandContext(t.Context(), drillBinary, s.args()...)
 	cmd.Stderr = &stderr
 	cmd.WaitDelay = deadline
-	drilltest.Must(t, cmd.Start())
+	must(t, cmd.Start())
 
 	// Poll frequently so that the signal arrives before the drill finishes.
 	for end := time.Now().Add(deadline); time.Now().Before(end); time.Sleep(time.Millisecond) {
@@ -161,7 +186,7 @@ func (s testDir) interrupt(t *testing.T, signal syscall.Signal, want int) {
 			break
 		}
 	}
-	drilltest.Must(t, cmd.Process.Signal(signal))
+	must(t, cmd.Process.Signal(signal))
 	_ = cmd.Wait()
 
 	if status := cmd.ProcessState.ExitCode(); status != want {
@@ -173,16 +198,15 @@ func (s testDir) interrupt(t *testing.T, signal syscall.Signal, want int) {
 func TestFile(t *testing.T) {
 	s := newTestDir(t)
 	name := s.path("a [1]*.db") // the name must not be treated as a glob pattern
-	drilltest.Must(t, os.Rename(drilltest.Snapshot(t, lab.DefaultVersion, nil), name))
+	must(t, os.WriteFile(name, newSnapshot(t, lab.DefaultVersion, nil), 0o600))
 
-	var log bytes.Buffer
 	args := []string{"--snapshot=" + name, "--directory=" + s.path("work"), "--result-file=" + s.path("r.json")}
-	if status := run(t.Context(), args, &log, &log); status != exitSuccess {
-		t.Fatalf("exit status %d:\n%s", status, &log)
+	if status, log := runProgram(t, args...); status != exitSuccess {
+		t.Fatalf("exit status %d:\n%s", status, log)
 	}
 
 	result, err := backup.ReadDrillResult(s.path("r.json"))
-	drilltest.Must(t, err)
+	must(t, err)
 	if !result.Success || result.Snapshot != filepath.Base(name) {
 		t.Errorf("got %+v, want a success for %s", result, filepath.Base(name))
 	}
@@ -196,7 +220,7 @@ func TestInvalidInput(t *testing.T) {
 	const store = "--store=local"
 	const apiServer = "--kube-apiserver=/bin/true"
 	const kms = "resources:\n- providers:\n  - kms: {apiVersion: v2}\n"
-	drilltest.Must(t, syscall.Mkfifo(s.path("fifo"), 0o600), os.WriteFile(s.path("kms.yaml"), []byte(kms), 0o600))
+	must(t, syscall.Mkfifo(s.path("fifo"), 0o600), os.WriteFile(s.path("kms.yaml"), []byte(kms), 0o600))
 
 	tests := []struct {
 		args []string
@@ -233,10 +257,9 @@ func TestInvalidInput(t *testing.T) {
 		},
 	}
 	for _, test := range tests {
-		var log bytes.Buffer
-		status := run(t.Context(), test.args, &log, &log)
+		status, log := runProgram(t, test.args...)
 
-		text := strings.TrimSpace(log.String())
+		text := strings.TrimSpace(log)
 		isOneLine := !strings.Contains(text, "\n")
 		if status != exitNotRun || !strings.Contains(text, test.want) || !isOneLine {
 			t.Errorf("%v: exit status %d, want %q in one line:\n%s", test.args, status, test.want, text)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package drilltest creates snapshots of real etcd members for the restore drill's tests.
-package drilltest
+package drill
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -16,37 +16,37 @@ import (
 	"github.com/etcdops/etcdops/tools/lab"
 )
 
-// The number of keys and the revision in a snapshot from Snapshot, unless its prepare function writes.
+// The number of keys and the revision in a snapshot from newSnapshot, unless its prepare function writes.
 const (
-	Keys     = 304 // the drill needs more than three pages to read them
-	Revision = 309
+	snapshotKeys     = 304 // the drill needs more than three pages to read them
+	snapshotRevision = 309
 )
 
-// Must fails the test immediately if any of the errors is not nil.
-func Must(t testing.TB, errs ...error) {
+// must fails the test immediately if any of the errors is not nil.
+func must(t testing.TB, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// PrepareFunc changes a member before its snapshot is taken.
-type PrepareFunc func(ctx context.Context, l *lab.Lab, client *clientv3.Client) error
+// prepareFunc changes a member before its snapshot is taken.
+type prepareFunc func(ctx context.Context, l *lab.Lab, client *clientv3.Client) error
 
-// Snapshot starts a member, writes keys, calls prepare if it is not nil, and returns the path of a
+// newSnapshot starts a member, writes keys, calls prepare if it is not nil, and returns a
 // snapshot. Some keys are overwritten or deleted, some revisions are compacted, and the first key is
 // the smallest possible one.
-func Snapshot(t *testing.T, version string, prepare PrepareFunc) string {
+func newSnapshot(t *testing.T, version string, prepare prepareFunc) []byte {
 	t.Helper()
 	ctx := t.Context()
 	l, err := lab.Start(ctx, lab.Options{Members: 1, TLS: lab.Plain, Version: version})
-	Must(t, err)
+	must(t, err)
 	defer l.Close()
 	client, err := l.Client()
-	Must(t, err)
+	must(t, err)
 
 	ops := []clientv3.Op{clientv3.OpPut("\x00", "k8s\x00 a secret")}
-	for i := range Keys + 1 {
+	for i := range snapshotKeys + 1 {
 		ops = append(ops, clientv3.OpPut(fmt.Sprintf("/registry/pods/default/pod-%04d", i+1), "k8s\x00 a secret"))
 	}
 	ops = append(ops, clientv3.OpPut("/registry/pods/default/pod-0001", "again"),
@@ -54,22 +54,24 @@ func Snapshot(t *testing.T, version string, prepare PrepareFunc) string {
 
 	for _, op := range ops {
 		_, err := client.Do(ctx, op)
-		Must(t, err)
+		must(t, err)
 	}
 	_, err = client.Compact(ctx, 100)
-	Must(t, err)
+	must(t, err)
 
 	if prepare != nil {
-		Must(t, prepare(ctx, l, client))
+		must(t, prepare(ctx, l, client))
 	}
 
 	name := filepath.Join(t.TempDir(), "etcd.db")
-	Must(t, l.Snapshot(ctx, name))
-	return name
+	must(t, l.Snapshot(ctx, name))
+	snapshot, err := os.ReadFile(name)
+	must(t, err)
+	return snapshot
 }
 
-// RaiseAlarms raises the given alarms, each for a different member ID.
-func RaiseAlarms(ctx context.Context, client *clientv3.Client, alarms ...etcdserverpb.AlarmType) error {
+// raiseAlarms raises the given alarms, each for a different member ID.
+func raiseAlarms(ctx context.Context, client *clientv3.Client, alarms ...etcdserverpb.AlarmType) error {
 	maintenance := etcdserverpb.NewMaintenanceClient(client.ActiveConnection())
 
 	var id uint64

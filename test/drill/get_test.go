@@ -2,7 +2,7 @@
 
 //go:build slow
 
-package main
+package drill
 
 import (
 	"encoding/json"
@@ -15,7 +15,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/etcdops/etcdops/test/drilltest"
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
@@ -181,8 +180,8 @@ func (c *cluster) createLostObjects() {
 	c.create(corePath+"pods/debugged/binding", `{"metadata": {"name": "debugged"}, "target": {"name": "worker"}}`)
 	c.patch(corePath+"pods/debugged/ephemeralcontainers",
 		`{"spec": {"ephemeralContainers": [{"name": "debug", "image": "i"}]}}`)
-	drilltest.Must(c, c.request(http.MethodDelete, corePath+"configmaps/terminating?propagationPolicy=Foreground", ""))
-	drilltest.Must(c, c.request(http.MethodDelete, "/api/v1/namespaces/shop", ""))
+	must(c, c.request(http.MethodDelete, corePath+"configmaps/terminating?propagationPolicy=Foreground", ""))
+	must(c, c.request(http.MethodDelete, "/api/v1/namespaces/shop", ""))
 }
 
 // takeSnapshotWithAlarms takes a snapshot while the NOSPACE and CORRUPT alarms are active and returns its
@@ -190,12 +189,12 @@ func (c *cluster) createLostObjects() {
 func (c *cluster) takeSnapshotWithAlarms() string {
 	c.Helper()
 	client, err := c.Client()
-	drilltest.Must(c, err)
+	must(c, err)
 
-	drilltest.Must(c,
-		drilltest.RaiseAlarms(c.Context(), client, etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT))
+	must(c,
+		raiseAlarms(c.Context(), client, etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT))
 	snapshot := c.takeSnapshot("alarms")
-	drilltest.Must(c, c.Disarm(c.Context()))
+	must(c, c.Disarm(c.Context()))
 	return snapshot
 }
 
@@ -205,9 +204,9 @@ func (c *cluster) deleteLostObjects() {
 	c.Helper()
 	var service struct{ Spec json.RawMessage }
 	text, err := c.send(http.MethodGet, corePath+"services/allocated", "", "")
-	drilltest.Must(c, err, json.Unmarshal([]byte(text), &service))
+	must(c, err, json.Unmarshal([]byte(text), &service))
 
-	drilltest.Must(c,
+	must(c,
 		c.request(http.MethodPut, "/api/v1/namespaces/shop/finalize", `{"metadata": {"name": "shop"},
 			"spec": {"finalizers": []}}`))
 	for _, o := range slices.Backward(lostObjects()) {
@@ -222,7 +221,7 @@ func (c *cluster) deleteLostObjects() {
 // purge deletes an object and removes its finalizers, since no controller is running.
 func (c *cluster) purge(object string) {
 	c.Helper()
-	drilltest.Must(c, stack.Await(c.Context(), deadline, "the deletion of "+object, func() error {
+	must(c, stack.Await(c.Context(), deadline, "the deletion of "+object, func() error {
 		_ = c.request(http.MethodDelete, object+"?gracePeriodSeconds=0", "")
 		_, err := c.send(http.MethodPatch, object, "application/merge-patch+json", `{"metadata": {"finalizers": null}}`)
 		if err != nil && strings.Contains(err.Error(), `"NotFound"`) {
@@ -235,5 +234,5 @@ func (c *cluster) purge(object string) {
 func (c *cluster) patch(object, patch string) {
 	c.Helper()
 	_, err := c.send(http.MethodPatch, object, "application/merge-patch+json", patch)
-	drilltest.Must(c, err)
+	must(c, err)
 }

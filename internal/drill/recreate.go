@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package drill
 
 import (
 	"encoding/json"
@@ -129,8 +129,7 @@ func setByClient(object *unstructured.Unstructured, path ...string) bool {
 
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		var fields map[string]any
-		text, err := json.Marshal(entry.FieldsV1)
-		if err != nil || json.Unmarshal(text, &fields) != nil {
+		if json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
 			return false
 		}
 

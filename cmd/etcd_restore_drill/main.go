@@ -14,9 +14,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/etcdops/etcdops/drill/internal/drill"
-	"github.com/etcdops/etcdops/drill/internal/member"
-	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/cli"
+	"github.com/etcdops/etcdops/internal/drill"
 )
 
 // Exit statuses.
@@ -27,7 +26,7 @@ const (
 )
 
 func main() {
-	if member.RunIfChild(context.Background()) {
+	if drill.RunIfChild(context.Background()) {
 		return
 	}
 
@@ -41,12 +40,12 @@ func main() {
 // run executes a command line and returns its exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f := newFlags(stdout, stderr)
-	s, err := f.parse(args)
+	err := f.parse(args)
 	if f.printedInfo {
 		return exitSuccess
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "etcd_restore_drill: %v\n", err)
+		fmt.Fprintf(stderr, "etcd_restore_drill: %v; see etcd_restore_drill --help\n", err)
 		return exitNotRun
 	}
 
@@ -58,8 +57,25 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return exitSuccess
 	}
 
-	s.options.Output = stdout
-	return runDrill(ctx, s)
+	log := cli.NewLogger(stderr, f.logLevel, f.logFormat)
+	d, err := drill.New(f.options, stdout, log)
+	if err != nil {
+		fmt.Fprintln(stderr, "etcd_restore_drill:", err)
+		return exitNotRun
+	}
+
+	succeeded, err := d.Run(ctx)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		log.Error("drill interrupted, the result file is unchanged")
+		return exitNotRun
+	case err != nil:
+		log.Error("drill could not run, the result file is unchanged", "err", err)
+		return exitNotRun
+	case !succeeded:
+		return exitFailed
+	}
+	return exitSuccess
 }
 
 // copyExecutable copies the running binary to path.
@@ -69,37 +85,4 @@ func copyExecutable(path string) error {
 		return err
 	}
 	return os.WriteFile(path, binary, 0o755) //nolint:gosec // other users may run it
-}
-
-// runDrill runs the drill, records its result, and returns the exit status.
-func runDrill(ctx context.Context, s settings) int {
-	log := s.options.Log
-	result, err := drill.Run(ctx, s.options)
-	switch {
-	case err != nil && ctx.Err() != nil:
-		log.Error("drill interrupted, the result file is unchanged")
-		return exitNotRun
-	case err != nil:
-		log.Error("drill could not run, the result file is unchanged", "err", err)
-		return exitNotRun
-	}
-
-	if s.resultFile != "" {
-		if err := backup.WriteDrillResult(s.resultFile, result); err != nil {
-			log.Error("cannot write the result file", "success", result.Success, "reason", result.Reason, "err", err)
-			return exitNotRun
-		}
-	}
-
-	log = log.With(
-		"file", result.Snapshot,
-		"revision", result.Revision,
-		"keys", result.Keys,
-		"seconds", fmt.Sprintf("%.1f", result.Seconds))
-	if !result.Success {
-		log.Error("drill failed", "reason", result.Reason)
-		return exitFailed
-	}
-	log.Info("drill succeeded")
-	return exitSuccess
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package drill
 
 import (
 	"cmp"
@@ -25,10 +25,14 @@ import (
 
 // APIServer describes the kube-apiserver to start on the restored data.
 type APIServer struct {
-	// Binary is the absolute path to the kube-apiserver binary.
+	// Binary is the absolute path to the kube-apiserver binary. If it is empty, no API server is started.
 	Binary string
 	// Flags are passed to kube-apiserver in addition to the flags that the drill sets.
 	Flags []string
+	// EncryptionFile is the absolute path to the cluster's EncryptionConfiguration, if any.
+	EncryptionFile string
+	// AllowKMS must be true if EncryptionFile has a KMS provider.
+	AllowKMS bool
 	// Ignore lists the resources to skip, named as they appear in etcd keys.
 	Ignore []string
 	// Get selects a single object to read. If it is nil, all objects are read.
@@ -56,12 +60,40 @@ var errKilled = errors.New("kube-apiserver was killed, possibly because it ran o
 // failedCheckPattern matches the failed checks in a response from /readyz.
 var failedCheckPattern = regexp.MustCompile(`\[-\].*`)
 
+// kmsProvider matches a KMS provider in an EncryptionConfiguration written in either YAML or JSON.
+var kmsProvider = regexp.MustCompile(`\bkms"?\s*:`)
+
+// check checks that the binary runs and that the encryption configuration may be used.
+func (a APIServer) check() error {
+	if a.Binary == "" {
+		return nil
+	}
+
+	cmd := exec.Command(a.Binary, "--version") //nolint:gosec,noctx // chosen by the user; exits immediately
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("--kube-apiserver: %s --version: %w", a.Binary, err)
+	}
+	if a.EncryptionFile == "" {
+		return nil
+	}
+
+	text, err := os.ReadFile(a.EncryptionFile)
+	if err != nil {
+		return fmt.Errorf("--encryption-provider-config: %w", err)
+	}
+	if kmsProvider.Match(text) && !a.AllowKMS {
+		return fmt.Errorf("%s contains a KMS provider: add --allow-kms to let the drill send requests to the KMS",
+			a.EncryptionFile)
+	}
+	return nil
+}
+
 // checkObjects starts a kube-apiserver on the member and reads the objects through it.
 func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 	if len(m.keyCounts) == 0 {
 		return errors.New("the snapshot has no keys under " + kubernetes.DefaultRoot)
 	}
-	m.beginStage(StageAPIServer)
+	m.beginStage(stageAPIServer)
 
 	// Delete the objects that would make kube-apiserver call other services. These objects are still
 	// checked because all reads use the restored revision, which precedes the deletion.
@@ -81,6 +113,9 @@ func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 		return err
 	}
 
+	if o.EncryptionFile != "" {
+		flags = append(flags, "--encryption-provider-config="+o.EncryptionFile)
+	}
 	ctx, stop := startAPIServer(ctx, o.Binary, append(flags, o.Flags...))
 	defer stop()
 
@@ -99,7 +134,7 @@ func (m *member) queryAPIServer(
 	// kube-apiserver is not ready, because reading the objects may reveal the cause.
 	readyErr := awaitReady(ctx, client, "/readyz?exclude=informer-sync")
 
-	m.beginStage(StageObjects)
+	m.beginStage(stageObjects)
 	if err := m.readObjects(ctx, config, client, o); err != nil {
 		return err
 	}

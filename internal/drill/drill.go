@@ -3,6 +3,9 @@
 // Package drill checks that the newest valid snapshot in a backup store can be restored. It copies the
 // snapshot, starts an etcd member (and optionally a kube-apiserver) on the copy, and checks the revision,
 // the keys, and the Kubernetes objects.
+//
+// The member runs in a child process of the same binary, because etcd exits on many errors and the parent
+// must survive to report the error and remove the data.
 package drill
 
 import (
@@ -20,106 +23,150 @@ import (
 
 	"github.com/coreos/go-semver/semver"
 	"go.etcd.io/etcd/api/v3/version"
+	"golang.org/x/sys/unix"
 
-	"github.com/etcdops/etcdops/drill/internal/member"
-	"github.com/etcdops/etcdops/drill/internal/workdir"
 	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
-// Options selects what to restore and where to restore it.
+// Options holds the flags of etcd_restore_drill.
 type Options struct {
-	// Store holds the snapshots.
-	Store *backup.Store
-	// Name is the store's name in the result.
-	Name string
-	// Directory is the parent of the temporary working directory.
-	Directory string
-	// Timeout limits the duration of the whole drill.
-	Timeout time.Duration
-	// APIServer configures the kube-apiserver to start. If it is nil, none is started.
-	APIServer *member.APIServer
-	// Output receives the object that APIServer.Get selects.
-	Output io.Writer
-	Log    *slog.Logger
+	// Either ConfigFile, Cluster, and Store select a backup store, or Snapshot is the path of a single file.
+	ConfigFile string
+	Cluster    string
+	Store      string
+	Snapshot   string
+
+	Directory  string        // parent of the temporary working directory
+	ResultFile string        // by default the store's drill_result_file
+	Timeout    time.Duration // for the whole drill
+	APIServer  APIServer
 }
 
-// restoreFunc is the type of member.Run.
-type restoreFunc func(
-	ctx context.Context, dir string, lock *os.File, r member.Request, onStage func(member.Stage),
-) (member.Result, error)
-
-// drill holds the state of one drill.
-type drill struct {
+// Drill holds the state of one drill.
+type Drill struct {
 	Options
-	work   *workdir.Dir
+	store  *backup.Store
+	output io.Writer
+	log    *slog.Logger
+
+	work   *workDir
 	result backup.DrillResult
 
-	stage      member.Stage
+	stage      Stage
 	stageStart time.Time
-
-	// Tests replace these functions.
-	freeSpace func() (int64, error)
-	restore   restoreFunc
 }
 
-// beginStage records how long the current stage took and starts stage s.
-func (d *drill) beginStage(s member.Stage) {
-	now := time.Now()
-
-	// A real recovery does not read every key and object, so the stages that do so are not counted as
-	// recovery time.
-	isCheckStage := d.stage == member.StageRead || d.stage == member.StageObjects
-	if d.stage != "" && !isCheckStage {
-		d.result.RecoverySeconds[string(d.stage)] = now.Sub(d.stageStart).Seconds()
+// New checks the options and opens the backup store. The object that APIServer.Get selects is written to
+// output.
+func New(o Options, output io.Writer, log *slog.Logger) (*Drill, error) {
+	if err := o.APIServer.check(); err != nil {
+		return nil, err
+	}
+	cfg, err := selectStore(o)
+	if err != nil {
+		return nil, err
 	}
 
-	d.stage = s
-	d.stageStart = now
-	d.Log.Debug("starting stage", "stage", s)
+	o.ResultFile = cmp.Or(o.ResultFile, cfg.DrillResultFile)
+	if o.APIServer.Get != nil {
+		o.ResultFile = "" // reading one object is not a complete drill
+	}
+	if err := checkWritable(o.ResultFile); err != nil {
+		return nil, err
+	}
+
+	cfg.Verify = true
+	cfg.ScratchDirectory = o.Directory
+	store, err := backup.New(cfg, log)
+	if err != nil {
+		return nil, fmt.Errorf("backup store %s: %w", cfg.Name, err)
+	}
+	store.AssumeComplete = o.Snapshot != ""
+
+	result := backup.DrillResult{Store: cfg.Name, RecoverySeconds: map[string]float64{}, Failures: map[string]int64{}}
+	return &Drill{Options: o, store: store, output: output, log: log, result: result}, nil
 }
 
-// Run runs a drill and removes its temporary data. A snapshot that cannot be restored is reported in
-// the result. An error means that the drill could not run, so nothing is known about the snapshot.
-func Run(ctx context.Context, o Options) (backup.DrillResult, error) {
-	return run(ctx, &drill{Options: o, restore: member.Run})
+// checkWritable checks that the result file's directory is writable so that a drill that could not record
+// its result fails before doing any work.
+func checkWritable(name string) error {
+	if name == "" {
+		return nil
+	}
+
+	directory := filepath.Dir(name)
+	if err := unix.Access(directory, unix.W_OK|unix.X_OK); err != nil {
+		return fmt.Errorf("cannot write result file %s: directory %s: %w", name, directory, err)
+	}
+	return nil
 }
 
-// run implements Run. It takes a drill so that tests can replace the drill's functions.
-func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
+// Run runs the drill, removes its temporary data, records the result, and reports whether the snapshot could
+// be restored. An error means that the drill could not run, and the result file is then unchanged.
+func (d *Drill) Run(ctx context.Context) (succeeded bool, err error) {
 	began := time.Now()
-	d.result = backup.DrillResult{Store: d.Name, RecoverySeconds: map[string]float64{}, Failures: map[string]int64{}}
-	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, member.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, errTimeout)
 	defer cancel()
-
-	if d.work, err = workdir.New(d.Directory, d.Log); err != nil {
-		return backup.DrillResult{}, err
-	}
-	defer func() {
-		if err := d.work.Remove(); err != nil {
-			d.Log.Error("cannot remove the working directory", "err", err)
-		}
-	}()
-	if d.freeSpace == nil {
-		d.freeSpace = d.work.FreeBytes
-	}
 
 	err = d.restoreAndCheck(ctx)
 	d.result.Success = err == nil
 	d.result.Time = time.Now()
 	d.result.Seconds = time.Since(began).Seconds()
 
-	if failed, ok := errors.AsType[*member.FailedError](err); ok {
+	if failed, ok := errors.AsType[*failedError](err); ok {
 		d.result.Reason = failed.Error()
 		d.result.RecoverySeconds = nil
 	} else if err != nil {
-		return backup.DrillResult{}, cmp.Or(context.Cause(ctx), err)
+		return false, cmp.Or(context.Cause(ctx), err)
 	}
-	return d.result, nil
+	return d.result.Success, d.record()
+}
+
+// beginStage records how long the current stage took and starts stage s.
+func (d *Drill) beginStage(s Stage) {
+	now := time.Now()
+
+	// A real recovery does not read every key and object, so the stages that do so are not counted as
+	// recovery time.
+	isCheckStage := d.stage == stageRead || d.stage == stageObjects
+	if d.stage != "" && !isCheckStage {
+		d.result.RecoverySeconds[string(d.stage)] = now.Sub(d.stageStart).Seconds()
+	}
+
+	d.stage = s
+	d.stageStart = now
+	d.log.Debug("starting stage", "stage", s)
+}
+
+// record logs the result and writes it to the result file.
+func (d *Drill) record() error {
+	r := d.result
+	log := d.log.With("file", r.Snapshot, "revision", r.Revision, "keys", r.Keys, "seconds", fmt.Sprintf("%.1f", r.Seconds))
+	if r.Success {
+		log.Info("drill succeeded")
+	} else {
+		log.Error("drill failed", "reason", r.Reason)
+	}
+
+	if d.ResultFile == "" {
+		return nil
+	}
+	return backup.WriteDrillResult(d.ResultFile, r)
 }
 
 // restoreAndCheck restores the newest valid snapshot and checks the restored data. It records its findings
 // in d.result even if it returns an error.
-func (d *drill) restoreAndCheck(ctx context.Context) error {
+func (d *Drill) restoreAndCheck(ctx context.Context) (err error) {
+	if d.work, err = newWorkDir(d.Directory, d.log); err != nil {
+		return err
+	}
+	defer func() {
+		if err := d.work.remove(); err != nil {
+			d.log.Error("cannot remove the working directory", "err", err)
+		}
+	}()
+
 	file, err := d.selectSnapshot(ctx)
 	if err != nil {
 		return err
@@ -129,14 +176,13 @@ func (d *drill) restoreAndCheck(ctx context.Context) error {
 		return err
 	}
 
-	d.Log.Info("restoring snapshot",
+	d.log.Info("restoring snapshot",
 		"file", file.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
 	if err := d.copySnapshot(ctx, file); err != nil {
 		return err
 	}
 
-	request := member.Request{Snapshot: copyName, Size: v.Size, APIServer: d.APIServer}
-	found, err := d.restore(ctx, d.work.Path, d.work.Lock, request, d.beginStage)
+	found, err := runChild(ctx, d.work, childRequest{Size: v.Size, APIServer: d.APIServer}, d.beginStage)
 	if err != nil {
 		return err
 	}
@@ -148,7 +194,7 @@ func (d *drill) restoreAndCheck(ctx context.Context) error {
 	d.result.Objects = found.Objects
 
 	if found.Object != "" { // the get command prints an object instead of comparing the data
-		_, err := io.WriteString(d.Output, found.Object)
+		_, err := io.WriteString(d.output, found.Object)
 		return err
 	}
 	return d.compare(v.Contents, found)
@@ -156,44 +202,44 @@ func (d *drill) restoreAndCheck(ctx context.Context) error {
 
 // warnAboutAlarms logs the alarms in the snapshot. Alarms do not fail the drill because an operator can
 // disarm them just as the drill did.
-func (d *drill) warnAboutAlarms(alarms []string) {
+func (d *Drill) warnAboutAlarms(alarms []string) {
 	for _, alarm := range alarms {
-		d.Log.Warn("the snapshot contains an alarm: after a restore, etcd rejects writes (and reads, for CORRUPT) "+
+		d.log.Warn("the snapshot contains an alarm: after a restore, etcd rejects writes (and reads, for CORRUPT) "+
 			"until you run etcdctl alarm disarm", "alarm", alarm)
 	}
 
 	if slices.Contains(alarms, "CORRUPT") {
-		d.Log.Warn("etcd had detected inconsistent data before the snapshot was taken, " +
+		d.log.Warn("etcd had detected inconsistent data before the snapshot was taken, " +
 			"and the drill cannot tell whether the snapshot has the correct data")
 	}
 }
 
 // selectSnapshot verifies the store's snapshots and returns the newest valid snapshot.
-func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
-	if err := d.Store.Refresh(ctx); err != nil {
+func (d *Drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
+	if err := d.store.Refresh(ctx); err != nil {
 		return nil, err
 	}
 
-	d.Store.Verify(ctx)
+	d.store.Verify(ctx)
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
 
-	status := d.Store.Status()
+	status := d.store.Status()
 	if status.NewestValid == nil {
 		return nil, d.noValidSnapshotError(status)
 	}
 	if status.NewestValid.Name != status.Newest.Name {
-		d.Log.Warn("the newest snapshot is invalid or cannot be verified, using an older one",
+		d.log.Warn("the newest snapshot is invalid or cannot be verified, using an older one",
 			"newest", status.Newest.Name, "used", status.NewestValid.Name)
 	}
 	d.result.Snapshot = status.NewestValid.Name
 	return status.NewestValid, nil
 }
 
-// noValidSnapshotError explains why there is nothing to restore. It returns a FailedError if the snapshots
+// noValidSnapshotError explains why there is nothing to restore. It returns a failedError if the snapshots
 // are missing or invalid, and a plain error if they could not be verified.
-func (d *drill) noValidSnapshotError(status backup.StoreStatus) error {
+func (d *Drill) noValidSnapshotError(status backup.StoreStatus) error {
 	for _, p := range status.Problems {
 		if p.Reason == backup.ReasonUnreadable {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
@@ -209,16 +255,16 @@ func (d *drill) noValidSnapshotError(status backup.StoreStatus) error {
 	case status.Err != nil:
 		return status.Err
 	case status.FileCount == 0 && len(status.Problems) > 0:
-		return member.FailedErrorf("no snapshot in the store: %w", &status.Problems[0])
+		return failedErrorf("no snapshot in the store: %w", &status.Problems[0])
 	case status.FileCount == 0:
-		return member.FailedErrorf("no snapshot in the store")
+		return failedErrorf("no snapshot in the store")
 	case status.Newest == nil:
 		return errors.New("every snapshot in the store was modified recently and may be incomplete")
 	}
 
 	d.result.Snapshot = status.Newest.Name
 	if v := status.Newest.Verification; v != nil {
-		return member.FailedErrorf("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
+		return failedErrorf("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
 	}
 	return fmt.Errorf("cannot verify %s: it changed during the verification", status.Newest.Name)
 }
@@ -232,15 +278,16 @@ const (
 )
 
 // checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
-func (d *drill) checkPrerequisites(v *backup.Verification) error {
+func (d *Drill) checkPrerequisites(v *backup.Verification) error {
 	if err := checkStorageVersion(v.Contents.StorageVersion); err != nil {
 		return err
 	}
 
-	free, err := d.freeSpace()
+	space, err := disk.Stat(d.Directory)
 	if err != nil {
-		return err
+		return fmt.Errorf("read free space of %s: %w", d.Directory, err)
 	}
+	free := int64(space.FreeBytes)
 	if needed := snapshotCopies*v.Size + walBytes; free < needed {
 		neededMiB := (needed + mib - 1) / mib // rounded up
 		return fmt.Errorf("not enough disk space: %d MiB are free in %s, but %d MiB are required "+
@@ -268,9 +315,9 @@ const copyName = "snapshot.db"
 
 // copySnapshot downloads and decompresses the snapshot into the working directory, and then checks that
 // the snapshot has not changed since it was verified.
-func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
+func (d *Drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	d.beginStage("download")
-	path := filepath.Join(d.work.Path, copyName)
+	path := filepath.Join(d.work.path, copyName)
 	if err := d.download(ctx, f, path); err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
@@ -287,8 +334,8 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 }
 
 // download writes the decompressed snapshot to a new file at path.
-func (d *drill) download(ctx context.Context, f *backup.File, path string) error {
-	content, err := d.Store.Open(ctx, *f)
+func (d *Drill) download(ctx context.Context, f *backup.File, path string) error {
+	content, err := d.store.Open(ctx, *f)
 	if err != nil {
 		return err
 	}
@@ -305,26 +352,26 @@ func (d *drill) download(ctx context.Context, f *backup.File, path string) error
 	return errors.Join(err, file.Close())
 }
 
-// compare returns a FailedError if the restored member differs from the snapshot, or if
+// compare returns a failedError if the restored member differs from the snapshot, or if
 // kube-apiserver did not return every object.
-func (d *drill) compare(want *backup.Contents, got member.Result) error {
+func (d *Drill) compare(want *backup.Contents, got childResult) error {
 	switch {
 	case got.Revision != want.StartRevision:
-		return member.FailedErrorf("the restored member has revision %d, but the snapshot has %d",
+		return failedErrorf("the restored member has revision %d, but the snapshot has %d",
 			got.Revision, want.StartRevision)
 	case got.Keys != want.Keys:
-		return member.FailedErrorf("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
+		return failedErrorf("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
 	}
 	return d.reportUnreadable(got.Unreadable)
 }
 
 // reportUnreadable logs and counts the objects that kube-apiserver did not return. Any such object results
-// in a FailedError, unless reading it would have required a conversion webhook.
-func (d *drill) reportUnreadable(groups []member.UnreadableObjects) error {
+// in a failedError, unless reading it would have required a conversion webhook.
+func (d *Drill) reportUnreadable(groups []unreadableObjects) error {
 	var unreadable []string
 	for _, g := range groups {
-		log := d.Log.With("resource", g.Resource, "reason", g.Reason, "objects", g.Objects, "example", g.Example)
-		if g.Reason == member.ReasonWebhook {
+		log := d.log.With("resource", g.Resource, "reason", g.Reason, "objects", g.Objects, "example", g.Example)
+		if g.Reason == reasonWebhook {
 			log.Warn("resource not checked")
 			continue
 		}
@@ -335,7 +382,7 @@ func (d *drill) reportUnreadable(groups []member.UnreadableObjects) error {
 	}
 
 	if len(unreadable) > 0 {
-		return member.FailedErrorf("kube-apiserver did not return all objects: %s", strings.Join(unreadable, ", "))
+		return failedErrorf("kube-apiserver did not return all objects: %s", strings.Join(unreadable, ", "))
 	}
 	return nil
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package workdir
+package drill
 
 import (
 	"errors"
@@ -28,9 +28,9 @@ func fileNames(t *testing.T, directory string) (names []string) {
 	return names
 }
 
-func newDir(t *testing.T, parent string) *Dir {
+func mustWorkDir(t *testing.T, parent string) *workDir {
 	t.Helper()
-	d, err := New(parent, slog.New(slog.DiscardHandler))
+	d, err := newWorkDir(parent, slog.New(slog.DiscardHandler))
 	must(t, err)
 	return d
 }
@@ -45,20 +45,20 @@ func writeData(t *testing.T, path string) {
 // TestLeftovers checks that a drill removes a killed drill's directory but not a directory that is in use.
 func TestLeftovers(t *testing.T) {
 	parent := t.TempDir()
-	used := newDir(t, parent)
-	killed := newDir(t, parent)
-	writeData(t, used.Path)
-	writeData(t, killed.Path)
-	must(t, killed.Lock.Close()) // killing a drill releases its lock
+	used := mustWorkDir(t, parent)
+	killed := mustWorkDir(t, parent)
+	writeData(t, used.path)
+	writeData(t, killed.path)
+	must(t, killed.lock.Close()) // killing a drill releases its lock
 
-	d := newDir(t, parent)
-	want := []string{filepath.Base(used.Path), filepath.Base(d.Path)}
+	d := mustWorkDir(t, parent)
+	want := []string{filepath.Base(used.path), filepath.Base(d.path)}
 	slices.Sort(want)
 	if got := fileNames(t, parent); !slices.Equal(got, want) {
 		t.Errorf("%v are left, want %v", got, want)
 	}
 
-	must(t, used.Remove(), d.Remove())
+	must(t, used.remove(), d.remove())
 	if all := fileNames(t, parent); len(all) > 0 {
 		t.Errorf("%v are left", all)
 	}
@@ -71,23 +71,23 @@ func TestForeignDirectoriesAreKept(t *testing.T) {
 	path := func(name string) string { return filepath.Join(parent, name) }
 
 	// The leftover must be removed without following the link that it contains.
-	const leftover = prefix + "7"
+	const leftover = workDirPrefix + "7"
 	writeData(t, outside)
 	writeData(t, path(leftover))
 	must(t, os.Symlink(outside, path(leftover+"/link")))
 
 	// Everything else must be kept.
-	writeData(t, path("etcd"))                          // unrelated name
-	writeData(t, path("etcd_restore_drill-5"))          // similar name
-	must(t, os.WriteFile(path(prefix+"1"), nil, 0o600)) // regular file
-	must(t, os.Symlink(outside, path(prefix+"2")))      // symbolic link
-	if os.Geteuid() == 0 {                              // only root can create another user's directory
-		writeData(t, path(prefix+"8"))
-		must(t, os.Chown(path(prefix+"8"), 1, 1))
+	writeData(t, path("etcd"))                                 // unrelated name
+	writeData(t, path("etcd_restore_drill-5"))                 // similar name
+	must(t, os.WriteFile(path(workDirPrefix+"1"), nil, 0o600)) // regular file
+	must(t, os.Symlink(outside, path(workDirPrefix+"2")))      // symbolic link
+	if os.Geteuid() == 0 {                                     // only root can create another user's directory
+		writeData(t, path(workDirPrefix+"8"))
+		must(t, os.Chown(path(workDirPrefix+"8"), 1, 1))
 	}
 	want := slices.DeleteFunc(fileNames(t, parent), func(name string) bool { return name == leftover })
 
-	must(t, newDir(t, parent).Remove())
+	must(t, mustWorkDir(t, parent).remove())
 	if after := fileNames(t, parent); !slices.Equal(after, want) || len(fileNames(t, outside)) != 1 {
 		t.Errorf("%v are left, want %v", after, want)
 	}

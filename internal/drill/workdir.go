@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package workdir manages the private directory in which a drill keeps its copy of a cluster's data. A
-// drill removes its own directory when it finishes. If a drill is killed, the next drill removes the
-// leftover directory.
-package workdir
+package drill
 
 import (
 	"errors"
@@ -16,44 +13,43 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/etcdops/etcdops/internal/disk"
 )
 
-// prefix begins every working directory's name. It is specific enough not to match unrelated files.
-const prefix = "etcd_restore_drill.tmp-"
+// workDirPrefix begins every working directory's name. It is specific enough not to match unrelated files.
+const workDirPrefix = "etcd_restore_drill.tmp-"
 
-// Dir is a working directory that belongs to a single drill.
-type Dir struct {
-	// Path is the absolute path of the directory, which has mode 0700.
-	Path string
-	// Lock is the open directory. It stays locked for as long as this process or a child keeps it open.
-	Lock *os.File
+// workDir is the private directory in which a drill keeps its copy of a cluster's data. A drill removes its
+// own directory when it finishes. If a drill is killed, the next drill removes the leftover directory.
+type workDir struct {
+	// path is the absolute path of the directory, which has mode 0700.
+	path string
+	// lock is the open directory. It stays locked for as long as this process or a child keeps it open.
+	lock *os.File
 }
 
-// New removes the directories that killed drills left in parent, and then creates and locks a new working
+// newWorkDir removes the directories that killed drills left in parent, and then creates and locks a new working
 // directory there.
-func New(parent string, log *slog.Logger) (*Dir, error) {
+func newWorkDir(parent string, log *slog.Logger) (*workDir, error) {
 	parent, err := filepath.Abs(parent)
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", parent, err)
 	}
 	removeLeftovers(parent, log)
 
-	path, err := os.MkdirTemp(parent, prefix+"*")
+	path, err := os.MkdirTemp(parent, workDirPrefix+"*")
 	if err != nil {
 		return nil, fmt.Errorf("create working directory: %w", err)
 	}
-	dir, err := lock(path, 0)
+	dir, err := lockDir(path, 0)
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(path))
 	}
-	return &Dir{Path: path, Lock: dir}, nil
+	return &workDir{path: path, lock: dir}, nil
 }
 
-// lock opens a directory without following symbolic links and takes an exclusive flock on it. flags holds
+// lockDir opens a directory without following symbolic links and takes an exclusive flock on it. flags holds
 // additional flock flags, such as LOCK_NB.
-func lock(path string, flags int) (*os.File, error) {
+func lockDir(path string, flags int) (*os.File, error) {
 	dir, err := os.OpenFile(path, unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return nil, err
@@ -64,29 +60,20 @@ func lock(path string, flags int) (*os.File, error) {
 	return dir, nil
 }
 
-// FreeBytes returns the free space on the directory's file system, in bytes.
-func (d *Dir) FreeBytes() (int64, error) {
-	space, err := disk.Stat(d.Path)
+// remove deletes the directory and its contents and releases the lock.
+func (d *workDir) remove() error {
+	err := os.RemoveAll(d.path)
 	if err != nil {
-		return 0, fmt.Errorf("read free space of %s: %w", d.Path, err)
+		err = fmt.Errorf("%s may contain cluster data and must be removed manually: %w", d.path, err)
 	}
-	return int64(space.FreeBytes), nil
-}
-
-// Remove deletes the directory and its contents and releases the lock.
-func (d *Dir) Remove() error {
-	err := os.RemoveAll(d.Path)
-	if err != nil {
-		err = fmt.Errorf("%s may contain cluster data and must be removed manually: %w", d.Path, err)
-	}
-	return errors.Join(err, d.Lock.Close())
+	return errors.Join(err, d.lock.Close())
 }
 
 // removeLeftovers removes the directories left by this user's killed drills. It only logs errors because
 // the later free space check will fail if the leftovers take up too much room.
 func removeLeftovers(parent string, log *slog.Logger) {
 	entries, err := os.ReadDir(parent)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // New reports a missing parent
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // newWorkDir reports a missing parent
 		log.Warn("cannot list the directories of killed drills", "err", err)
 	}
 
@@ -97,7 +84,7 @@ func removeLeftovers(parent string, log *slog.Logger) {
 		}
 
 		path := filepath.Join(parent, entry.Name())
-		dir, err := lock(path, unix.LOCK_NB)
+		dir, err := lockDir(path, unix.LOCK_NB)
 		if err != nil { // a running drill holds the lock
 			continue
 		}
@@ -115,7 +102,7 @@ func removeLeftovers(parent string, log *slog.Logger) {
 
 // isOwnWorkDir reports whether a file is a working directory that belongs to the current user.
 func isOwnWorkDir(info fs.FileInfo) bool {
-	if !info.IsDir() || !strings.HasPrefix(info.Name(), prefix) {
+	if !info.IsDir() || !strings.HasPrefix(info.Name(), workDirPrefix) {
 		return false
 	}
 
