@@ -59,7 +59,6 @@ type Store struct {
 	states      map[string]*fileState // by File.key
 	usage       *usage.Usage          // space usage of the most recently read valid snapshot, or nil
 	usageFile   File                  // the snapshot that usage describes
-	usageChange *usage.Usage          // difference from the previous snapshot, or nil
 }
 
 // Open returns a cluster's backup stores without accessing them.

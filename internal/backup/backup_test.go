@@ -266,27 +266,6 @@ func TestContents(t *testing.T) {
 	}
 }
 
-// TestChange checks that a backup's space usage is compared with the previous backup's.
-func TestChange(t *testing.T) {
-	f := newFixture(t, Config{})
-	pod := record{revision: 2, key: "/registry/pods/shop/a", version: 1}
-	event := record{revision: 3, key: "/registry/events/ci/a", version: 1}
-
-	f.write("monday.db", buildSnapshot(t, []record{pod}, 0, 0), time.Hour)
-	if r := f.refreshAndExpect("monday.db", "monday.db", ""); r.UsageChange != nil {
-		t.Errorf("the first backup reports the change %+v", r.UsageChange)
-	}
-
-	f.write("tuesday.db", buildSnapshot(t, []record{pod, event}, 0, 0), time.Minute)
-	r := f.refreshAndExpect("tuesday.db", "tuesday.db", "")
-	if r.Usage.Total().Keys != 2 || r.UsageChange.Total().Keys != 1 {
-		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.UsageChange.Total())
-	}
-	if !strings.Contains(f.log.String(), `change="+44 B, 100% of it events in ci"`) {
-		t.Errorf("the change was not logged: %s", f.log.String())
-	}
-}
-
 // TestCopiedDatabaseFile checks that a copied database file is invalid but still has its contents reported.
 func TestCopiedDatabaseFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")

@@ -201,8 +201,8 @@ func TestContentsOfOtherCluster(t *testing.T) {
 	}
 
 	f.write("ours.db", buildSnapshot(t, records, 0, 0, original), time.Minute)
-	if r := f.refreshAndExpect("ours.db", "ours.db", ""); r.Usage == nil || r.UsageChange != nil {
-		t.Errorf("got usage %v and change %v, want usage without a change", r.Usage, r.UsageChange)
+	if r := f.refreshAndExpect("ours.db", "ours.db", ""); r.Usage == nil {
+		t.Error("the contents of the cluster's own snapshot are not reported")
 	}
 }
 

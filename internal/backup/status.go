@@ -54,8 +54,7 @@ type StoreStatus struct {
 	// verify: false, or if the store is still waiting for its first result. Empty files never qualify.
 	NewestUnverified *File
 
-	Usage       *usage.Usage // space usage of the most recently read valid snapshot, or nil
-	UsageChange *usage.Usage // difference from the previous snapshot, or nil
+	Usage *usage.Usage // space usage of the most recently read valid snapshot, or nil
 
 	Drill    DrillResult // last restore drill; its Time is zero if there has been none
 	DrillErr error       // why the drill result could not be read
@@ -335,31 +334,14 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 // recordValid logs a snapshot that has passed verification. Unless the snapshot is from another cluster,
 // it also becomes the source of the reported space usage. The caller must hold s.mu.
 func (s *Store) recordValid(f File) {
-	if f.Valid() {
-		s.keepUsage(f)
-	}
-
 	v := f.Verification
-	args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
-	isUsageSource := s.usage == v.Contents.Usage
-	if isUsageSource && s.usageChange != nil {
-		args = append(args, "change", s.usageChange.DescribeChange())
-	}
-	s.log.Info("snapshot verified", args...)
-}
+	s.log.Info("snapshot verified", "file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
 
-// keepUsage makes f the source of the reported space usage and computes the change since the
-// previous snapshot.
-func (s *Store) keepUsage(f File) {
-	newest := f.Verification.Contents.Usage
-	newest.Shrink(maxUsageDirectories)
-
-	s.usageChange = nil
-	if s.hasUsage() {
-		s.usageChange = newest.Sub(s.usage)
+	if f.Valid() {
+		s.usage = v.Contents.Usage
+		s.usage.Shrink(maxUsageDirectories)
+		s.usageFile = f
 	}
-	s.usage = newest
-	s.usageFile = f
 }
 
 // hasUsage reports whether s.usage is set and its snapshot has not turned out to be from another cluster.
@@ -443,7 +425,6 @@ func (s *Store) Status() StoreStatus {
 
 	if s.hasUsage() {
 		status.Usage = s.usage
-		status.UsageChange = s.usageChange
 	}
 	return status
 }
