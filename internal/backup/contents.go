@@ -102,13 +102,13 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 		}
 
 		pages := d.usedPages - usedBefore
-		c.Buckets[name] = Bucket{Entries: entries, Bytes: int64(pages * d.pageSize)}
+		c.Buckets[fmt.Sprintf("%.100s", name)] = Bucket{Entries: entries, Bytes: int64(pages * d.pageSize)}
 		return nil
 	}
 
 	s := schema{Contents: c}
 	for _, b := range s.buckets() {
-		if err := read(b.name, b.visit); err != nil {
+		if err := read(b.name, b.decode); err != nil {
 			return nil, err
 		}
 	}

@@ -40,8 +40,13 @@ const (
 	maxDepth      = 64
 	maxBuckets    = 100
 	maxBranchSize = 1 << 20
-	maxLeafSize   = 256 << 20 // generous because a leaf may hold four values of any size
+	maxKeySize    = 32 << 10 // bbolt's own limit
+	maxLeafSize   = 64 << 20 // a leaf may hold four values, and etcd recommends at most 10 MiB per request
 )
+
+// largePages is the index of the buffer that is shared by all pages of up to maxLeafSize. Only one of them is
+// in use at a time, and a buffer of that size for every level would exhaust the memory.
+const largePages = maxDepth
 
 // database reads a bbolt database and checks its structure. It avoids the bbolt library, which
 // memory-maps the file. With bbolt, a concurrent truncation or a cycle of pages would crash the process,
@@ -50,9 +55,9 @@ type database struct {
 	meta
 	file io.ReaderAt
 
-	claimed   []uint64         // bitmap of the pages that have been referenced
-	usedPages uint64           // number of pages in the trees read so far
-	buffers   [maxDepth][]byte // one page buffer per tree level
+	claimed   []uint64             // bitmap of the pages that have been referenced
+	usedPages uint64               // number of pages in the trees read so far
+	buffers   [maxDepth + 1][]byte // one page buffer per tree level, and one for largePages
 }
 
 // meta is the content of a meta page.
@@ -197,8 +202,8 @@ func (p page) length() (uint64, error) {
 	for i := range p.count() {
 		e := p.element(i)
 		followsPrevious := e.key == end
-		hasEmptyKey := e.key == e.value
-		if !followsPrevious || hasEmptyKey {
+		hasValidKey := e.value > e.key && e.value-e.key <= maxKeySize
+		if !followsPrevious || !hasValidKey {
 			return 0, fmt.Errorf("element %d has an invalid offset or size", i)
 		}
 		end = e.end
@@ -225,7 +230,7 @@ func (d *database) read(id, length uint64, level int) (page, error) {
 }
 
 // readNode reads and checks a branch or leaf page. The result is valid until the next read at the same
-// tree level.
+// tree level, or of another leaf.
 func (d *database) readNode(id uint64, level int) (page, error) {
 	if level == maxDepth {
 		return nil, fmt.Errorf("the tree has more than %d levels", maxDepth)
@@ -262,6 +267,9 @@ func (d *database) readNode(id uint64, level int) (page, error) {
 	}
 	if length > maxLeafSize {
 		return nil, problem(ReasonWalkFailed, "page %d is larger than %d MiB", id, maxLeafSize>>20)
+	}
+	if p.flags() == leafPage {
+		return d.read(id, length, largePages)
 	}
 	return d.read(id, length, level)
 }
@@ -402,7 +410,7 @@ func (d *database) checkFreelist() error {
 	if err := d.claim(d.freelist, p.overflow()); err != nil {
 		return err
 	}
-	if p, err = d.read(d.freelist, length, 0); err != nil {
+	if p, err = d.read(d.freelist, length, largePages); err != nil {
 		return err
 	}
 

@@ -114,6 +114,7 @@ func TestIntactTrees(t *testing.T) {
 func TestEntries(t *testing.T) {
 	type entries map[string]string // values by BUCKET/KEY
 	const term = "12345678"        // any 8 bytes
+	largeValue := strings.Repeat("x", 10<<20+512<<10)
 
 	tests := map[string]struct {
 		entries entries
@@ -139,6 +140,17 @@ func TestEntries(t *testing.T) {
 			entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x22\x01x"},
 		},
 
+		"values of --max-request-bytes=10MiB in one page": {
+			entries: entries{"other/a": largeValue, "other/b": largeValue, "other/c": largeValue, "other/d": largeValue},
+		},
+		"longest key": {
+			entries: entries{"other/" + strings.Repeat("k", bolt.MaxKeySize): ""},
+		},
+
+		"role that would take gigabytes": {
+			entries: entries{"authRoles/a": "\x0a\x01a" + strings.Repeat("\x12\x00", 10<<20)},
+			problem: "larger than",
+		},
 		"cluster version too high": {
 			entries: entries{"cluster/clusterVersion": "3.7.0", "meta/storageVersion": "3.6.0"},
 			problem: "contradicts",
@@ -206,7 +218,8 @@ func TestEntries(t *testing.T) {
 		must(t, db.Update(func(tx *bolt.Tx) error {
 			for path, value := range test.entries {
 				bucket, key, _ := strings.Cut(path, "/")
-				must(t, tx.Bucket([]byte(bucket)).Put([]byte(key), []byte(value)))
+				b, err := tx.CreateBucketIfNotExists([]byte(bucket))
+				must(t, err, b.Put([]byte(key), []byte(value)))
 			}
 			return nil
 		}))
@@ -216,6 +229,30 @@ func TestEntries(t *testing.T) {
 		if (err != nil) != wantErr || !strings.Contains(fmt.Sprint(err), test.problem) {
 			t.Errorf("%s: got %v, want %q", name, err, test.problem)
 		}
+	}
+}
+
+// TestHugeKey checks a page whose only key is larger than bbolt allows. The reader would keep copies of it.
+func TestHugeKey(t *testing.T) {
+	p := make(page, snapshotPageSize)
+	binary.LittleEndian.PutUint16(p[8:], leafPage)
+	binary.LittleEndian.PutUint16(p[10:], 1)                           // number of elements
+	binary.LittleEndian.PutUint32(p[headerSize+4:], elementSize)       // offset of the key
+	binary.LittleEndian.PutUint32(p[headerSize+8:], bolt.MaxKeySize+1) // size of the key
+
+	if _, err := p.length(); err == nil {
+		t.Error("the page was accepted")
+	}
+}
+
+// TestLongMemberNames checks that a store does not keep names of any length in memory.
+func TestLongMemberNames(t *testing.T) {
+	long := etcd.Member{ID: 1, Name: strings.Repeat("x", 1<<20)}
+	c, err := readContents(bytes.NewReader(buildSnapshot(t, nil, 0, 0, long, etcd.Member{ID: 2, Name: "short"})))
+	must(t, err)
+
+	if len(c.Members) != 1 || c.Members[0].Name != "short" {
+		t.Errorf("got %d members, want only the one with the short name", len(c.Members))
 	}
 }
 

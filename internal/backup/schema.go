@@ -27,7 +27,13 @@ import (
 const (
 	uint64Size   = 8                // etcd stores integers as 8 big-endian bytes
 	revisionSize = 2*uint64Size + 1 // the main revision, an underscore, and the sub-revision
-	maxMembers   = 1000             // limits the memory used for a damaged file
+)
+
+// These limits bound the memory used for a damaged or malicious file.
+const (
+	maxEntrySize      = 2 << 20  // outside the key bucket; a decoded list can take 100 times its size
+	maxMemberBytes    = 64 << 10 // for all members together, which are about 200 bytes each
+	maxRemovedMembers = 1000
 )
 
 // minorVersion matches the cluster and storage versions that etcd stores. Their patch number is always 0.
@@ -40,6 +46,7 @@ type schema struct {
 	*Contents
 
 	scheduledRevision int64 // revision of the most recently started compaction
+	memberBytes       int   // total size of the entries in the members bucket
 	hasTerm           bool  // whether the Raft term is stored, as it is in etcd 3.5 and later
 	hasDowngrade      bool  // whether a downgrade was ever enabled
 	authEnabled       bool
@@ -65,6 +72,14 @@ func (s *schema) buckets() []bucketDecoder {
 		{name: "authUsers", visit: s.addUser},
 		{name: "authRoles", visit: checkRole},
 	}
+}
+
+// decode visits an entry unless it is too large to decode safely.
+func (b bucketDecoder) decode(key, value []byte) error {
+	if len(value) > maxEntrySize {
+		return problem(ReasonWalkFailed, "bucket %s has an entry that is larger than %d MiB", b.name, maxEntrySize>>20)
+	}
+	return b.visit(key, value)
 }
 
 func (s *schema) addMeta(key, value []byte) error {
@@ -121,7 +136,8 @@ func (s *schema) addMember(key, value []byte) error {
 	// The key is the member ID in hexadecimal.
 	ok := json.Unmarshal(value, &member) == nil && strconv.FormatUint(member.ID, 16) == string(key)
 
-	if len(s.Members) < maxMembers {
+	s.memberBytes += len(value)
+	if s.memberBytes <= maxMemberBytes {
 		s.Members = append(s.Members, etcd.Member{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})
 	}
 	return malformedUnless(ok, "a member")
@@ -129,7 +145,7 @@ func (s *schema) addMember(key, value []byte) error {
 
 func (s *schema) addRemovedMember(key, _ []byte) error {
 	id, err := strconv.ParseUint(string(key), 16, 64)
-	if len(s.RemovedMembers) < maxMembers {
+	if len(s.RemovedMembers) < maxRemovedMembers {
 		s.RemovedMembers = append(s.RemovedMembers, id)
 	}
 	return malformedUnless(err == nil, "a member ID")
