@@ -700,6 +700,27 @@ func TestMemory(t *testing.T) {
 	}
 }
 
+// TestPadding checks that data after the declared size is verified but does not fill the scratch directory.
+func TestPadding(t *testing.T) {
+	good := etcdSnapshot(t)
+	padded := withChecksum(slices.Concat(good[:len(good)-sha256.Size], make([]byte, 20<<20)))
+
+	var v Verification
+	var copied bytes.Buffer
+	must(t, v.verifyChecksum(bytes.NewReader(padded), &copied))
+	if copied.Len() > 2<<20 {
+		t.Errorf("copied %d bytes of a database of %d bytes", copied.Len(), len(good))
+	}
+
+	// A database that takes several reads must be copied completely.
+	large := buildSnapshot(t, []record{{revision: 2, key: strings.Repeat("k", 5<<20), version: 1}}, 0, 0)
+	for _, content := range [][]byte{padded, large} {
+		f := newFixture(t, Config{ScratchDirectory: t.TempDir()})
+		f.write("a.db", gzipped(content), time.Hour)
+		f.refreshAndExpect("a.db", "a.db", "")
+	}
+}
+
 // faultyBucket is an in-memory bucket whose downloads can be intercepted.
 type faultyBucket struct {
 	*objstore.InMemBucket

@@ -144,19 +144,19 @@ func (s *Store) verify(ctx context.Context, f File, v *Verification, progress fu
 	v.Compression = r.Compression
 
 	// Pages are read in random order, so anything but an uncompressed local file must be copied first.
-	var content io.Reader = r
+	copyTo := io.Discard
 	scratchCopy := &scratch{}
 	file, isLocal := r.source.file.(*os.File)
 	if !isLocal || r.Compression != "" {
 		scratchCopy = newScratch(s.scratchDirectory())
 		defer scratchCopy.Close()
-		content = io.TeeReader(r, scratchCopy)
+		copyTo = scratchCopy
 		file = scratchCopy.file
 	}
 
 	// A copy of a member's database file has no checksum. Such a copy is invalid, but its contents are
 	// still reported.
-	checksumErr := v.verifyChecksum(content)
+	checksumErr := v.verifyChecksum(r, copyTo)
 	p, _ := errors.AsType[*Problem](checksumErr)
 	isDatabaseFile := p != nil && p.Reason == ReasonNoChecksum
 	if checksumErr != nil && !isDatabaseFile {
@@ -188,11 +188,13 @@ func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
 }
 
 // verifyChecksum reads the whole snapshot, sets v.Size and v.SHA256, and checks both. A snapshot is a
-// database followed by its SHA-256 checksum.
-func (v *Verification) verifyChecksum(r io.Reader) error {
+// database followed by its SHA-256 checksum. The database is copied to w, without most of any padding
+// that follows the size declared in its meta pages.
+func (v *Verification) verifyChecksum(r io.Reader, w io.Writer) error {
 	hash := sha256.New()
 	buffer := make([]byte, 1<<20) // large enough for the first read to include both meta pages
 	var header meta
+	var declaredSize int64
 	tailSize := 0 // number of bytes at the start of buffer that may be the trailing checksum
 
 	for atEOF := false; !atEOF; {
@@ -204,6 +206,16 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 
 		if v.Size == 0 { // first read
 			if header, err = parseFileHeader(buffer[:n]); err != nil {
+				return err
+			}
+
+			// In a copy of a database file, the second meta page may be the newer one.
+			second := parseMeta(buffer[min(int(header.pageSize), n):n])
+			declaredSize = max(header.size(), second.size())
+		}
+
+		if v.Size <= declaredSize {
+			if _, err := w.Write(buffer[tailSize : tailSize+n]); err != nil {
 				return err
 			}
 		}
