@@ -16,6 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/disk"
 	"github.com/etcdops/etcdops/internal/limit"
 	"github.com/etcdops/etcdops/internal/usage"
 )
@@ -46,7 +47,9 @@ type Store struct {
 	// Each slot is a semaphore that lets one operation of its kind run at a time. See runInSlot.
 	listSlot   chan struct{}
 	verifySlot chan struct{}
-	drillSlot  chan struct{}
+
+	// guard protects short accesses to the drill result file and the scratch directory.
+	guard disk.Guard
 
 	// sniffed records whether a file looks like a snapshot. It is used only for files that do not
 	// match the pattern. Hold listSlot to access it.
@@ -55,6 +58,7 @@ type Store struct {
 	mu          sync.Mutex
 	history     history
 	lastRefresh StoreStatus           // result of the latest Refresh, without the per-file results
+	stalledRead error                 // set if the latest verification stalled
 	files       []File                // newest first
 	states      map[string]*fileState // by File.key
 	usage       *usage.Usage          // space usage of the most recently read valid snapshot, or nil
@@ -84,7 +88,6 @@ func New(cfg Config, log *slog.Logger) (*Store, error) {
 		now:        time.Now,
 		listSlot:   make(chan struct{}, 1),
 		verifySlot: make(chan struct{}, 1),
-		drillSlot:  make(chan struct{}, 1),
 	}
 	if cfg.MaxBytesPerSecond > 0 {
 		burst := min(cfg.MaxBytesPerSecond, readBufferSize)
@@ -192,7 +195,7 @@ var errChanged = errors.New("the file changed while it was being read")
 
 // runInSlot runs f in a goroutine and waits until f returns or ctx is done. If a network file system
 // is unavailable, f may never return. The slot stays occupied while f runs, so at most one goroutine per
-// slot can get stuck.
+// slot can get stuck. Unlike with disk.Do, f may take hours.
 func runInSlot[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) (T, error) {
 	type result struct {
 		value T

@@ -863,6 +863,58 @@ func TestFaultyDownloads(t *testing.T) {
 	}
 }
 
+// TestHungRead checks a read that ignores its context, as a read from a dead NFS mount does.
+func TestHungRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hung, mount := io.Pipe()
+		objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket()}
+		objects.get = func(_ context.Context, content io.Reader) (io.Reader, error) {
+			return io.MultiReader(hung, content), nil
+		}
+		s := newObjectStore(t, objects, "")
+
+		expectDown := func(when string) {
+			t.Helper()
+			if r := s.Status(); !errors.Is(r.Err, errStalled) || r.NewestValid != nil || r.NewestUnverified != nil {
+				t.Errorf("%s: unexpected status %+v", when, r)
+			}
+		}
+
+		must(t, objects.Upload(t.Context(), "a.db", bytes.NewReader(etcdSnapshot(t))), s.Refresh(t.Context()))
+		s.Verify(t.Context())
+		expectDown("after the first read")
+
+		must(t, objects.Delete(t.Context(), "a.db"))
+		must(t, objects.Upload(t.Context(), "b.db", bytes.NewReader(etcdSnapshot(t))), s.Refresh(t.Context()))
+		expectDown("after the file was replaced")
+		s.Verify(t.Context())
+		expectDown("after the second read")
+
+		must(t, mount.Close())
+		time.Sleep(minBackoff)
+		s.Verify(t.Context())
+		if r := s.Status(); r.Err != nil || r.NewestValid == nil {
+			t.Errorf("after the read has returned: unexpected status %+v", r)
+		}
+	})
+}
+
+// TestSlowReadIsNotHung checks a read that makes progress, but takes much longer than stallTimeout.
+func TestSlowReadIsNotHung(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket()}
+		objects.get = func(_ context.Context, content io.Reader) (io.Reader, error) {
+			return slowReader{content: iotest.OneByteReader(content), pause: stallTimeout / 2}, nil
+		}
+		s := newObjectStore(t, objects, "")
+
+		must(t, objects.Upload(t.Context(), "a.db", bytes.NewReader(gzipped(etcdSnapshot(t)))), s.Refresh(t.Context()))
+		if !s.Verify(t.Context()) {
+			t.Errorf("unexpected status %+v", s.Status())
+		}
+	})
+}
+
 // fakeGCS imitates Google's token endpoint and storage JSON API. Its bucket has two objects, which it
 // lists on separate pages.
 func fakeGCS(w http.ResponseWriter, r *http.Request) {
@@ -1042,5 +1094,13 @@ func TestDrill(t *testing.T) {
 	must(t, WriteDrillResult(name, DrillResult{}))
 	if _, err := ReadDrillResult(name); err == nil {
 		t.Error("a result without a time was accepted")
+	}
+
+	// Reading a FIFO would block. It must cost neither the listing nor the verification.
+	must(t, os.Remove(name), syscall.Mkfifo(name, 0o600))
+	f := newFixture(t, Config{DrillResultFile: name})
+	f.write("a.db", etcdSnapshot(t), time.Hour)
+	if r := f.refreshAndExpect("a.db", "a.db", ""); r.DrillErr == nil || r.Err != nil {
+		t.Errorf("got drill error %v and store error %v, want only a drill error", r.DrillErr, r.Err)
 	}
 }

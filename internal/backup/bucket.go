@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -23,6 +22,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 // component identifies this project in the User-Agent header.
@@ -94,7 +94,7 @@ func (b *bucket) configure() error {
 // loadConfigFile reads an object store configuration in the Thanos format. It adopts the file's
 // prefix only before the first client is created, because Prefix is read without holding mu.
 func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) {
-	data, err := os.ReadFile(b.ConfigFile)
+	data, err := disk.ReadFile(b.ConfigFile)
 	if err != nil {
 		return "", nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 // DrillResult is the result of a restore drill, which etcd_restore_drill writes to a file.
@@ -33,7 +35,7 @@ type DrillResult struct {
 
 // ReadDrillResult reads a drill result file. The error wraps fs.ErrNotExist if no drill has run yet.
 func ReadDrillResult(name string) (DrillResult, error) {
-	text, err := os.ReadFile(name)
+	text, err := disk.ReadFile(name)
 	if err != nil {
 		return DrillResult{}, err
 	}

@@ -64,9 +64,7 @@ func (s *source) Read(p []byte) (int, error) {
 	s.stallTimer.Stop()
 
 	s.bytesRead += int64(n)
-	if s.progress != nil {
-		s.progress(s.bytesRead)
-	}
+	s.progress(s.bytesRead)
 	if s.limiter != nil && err == nil {
 		err = s.limiter.WaitN(s.ctx, n)
 	}
@@ -82,7 +80,9 @@ func (s *source) Read(p []byte) (int, error) {
 
 // Open returns a reader for the snapshot in a file. If the error is a *Problem, the file is at fault.
 // Any other error comes from the store.
-func (s *Store) Open(ctx context.Context, f File) (*Reader, error) { return s.open(ctx, f, nil) }
+func (s *Store) Open(ctx context.Context, f File) (*Reader, error) {
+	return s.open(ctx, f, func(int64) {})
+}
 
 func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*Reader, error) {
 	ctx, stallTimer, cancel := withStallTimeout(ctx)
@@ -125,6 +125,8 @@ func withStallTimeout(ctx context.Context) (context.Context, *time.Timer, contex
 // Read implements io.Reader. It returns a *Problem if the content cannot be unpacked or exceeds maxSize.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.content.Read(p)
+	r.source.progress(r.source.bytesRead) // a few stored bytes can take a long time to decompress
+
 	r.remaining -= int64(n)
 	if r.remaining < 0 {
 		return n, problem(ReasonTooLarge, "the snapshot is larger than %d GiB", maxSize>>30)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/disk"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/limit"
 	"github.com/etcdops/etcdops/internal/usage"
@@ -149,10 +150,7 @@ func (s *Store) readDrill(ctx context.Context) (DrillResult, error) {
 		return DrillResult{}, nil
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, stallTimeout, fmt.Errorf("%s: %w", name, errStalled))
-	defer cancel()
-	drill, err := runInSlot(ctx, s.drillSlot, func() (DrillResult, error) { return ReadDrillResult(name) })
-
+	drill, err := disk.Do(ctx, &s.guard, name, func() (DrillResult, error) { return ReadDrillResult(name) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return DrillResult{}, nil
@@ -179,7 +177,7 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 	}
 
 	for {
-		f, ok := s.nextToVerify()
+		f, ok := s.nextToVerify(ctx)
 		if !ok {
 			return found
 		}
@@ -230,7 +228,7 @@ func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err er
 }
 
 // nextToVerify returns the next file to verify, if any. It also logs problems with files that are already verified.
-func (s *Store) nextToVerify() (File, bool) {
+func (s *Store) nextToVerify(ctx context.Context) (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -249,7 +247,7 @@ func (s *Store) nextToVerify() (File, bool) {
 		if skipped >= maxSkipped {
 			break
 		}
-		if s.checkDue(state) {
+		if s.checkDue(ctx, state) {
 			return f, true
 		}
 
@@ -273,7 +271,7 @@ func (s *Store) nextToVerify() (File, bool) {
 
 // checkDue reports whether a file should be read now. A file that was skipped for lack of scratch space
 // is due once there is enough room. For such a file, checkDue also schedules the next free space check.
-func (s *Store) checkDue(state *fileState) bool {
+func (s *Store) checkDue(ctx context.Context, state *fileState) bool {
 	if s.now().Before(state.retryAt) {
 		return false
 	}
@@ -287,13 +285,20 @@ func (s *Store) checkDue(state *fileState) bool {
 	}
 
 	state.retryAt = s.now().Add(minBackoff)
-	return hasRoom(s.scratchDirectory(), v.Size)
+	dir := s.scratchDirectory()
+	fits, _ := disk.Do(ctx, &s.guard, dir, func() (bool, error) { return hasRoom(dir, v.Size), nil }) // false if it hangs
+	return fits
 }
 
 // recordVerification stores and logs the outcome of verifying a file and schedules the next attempt.
 func (s *Store) recordVerification(f File, v Verification, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	s.stalledRead = nil
+	if errors.Is(err, errStalled) {
+		s.stalledRead = fmt.Errorf("read %s: %w", f.Name, err)
+	}
 
 	state := s.states[f.key()]
 	if state == nil { // the file has changed or been removed
@@ -390,7 +395,12 @@ func (s *Store) Status() StoreStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	// A read that still hangs keeps every other file from being verified, even if its own file is gone.
 	status := s.lastRefresh
+	if isReading := len(s.verifySlot) > 0; isReading && status.Err == nil {
+		status.Err = s.stalledRead
+	}
+
 	for _, f := range s.files { // newest first
 		if f.Problem != nil {
 			status.addProblems(*f.Problem)
@@ -418,7 +428,7 @@ func (s *Store) Status() StoreStatus {
 
 		if f.Valid() {
 			status.NewestValid = &f
-		} else if status.NewestUnverified == nil && s.countsAsUnverified(f, state, isNewest) {
+		} else if status.NewestUnverified == nil && s.countsAsUnverified(f, state, isNewest && status.Err == nil) {
 			status.NewestUnverified = &f
 		}
 	}
@@ -430,8 +440,8 @@ func (s *Store) Status() StoreStatus {
 }
 
 // countsAsUnverified reports whether a file that is not known to be valid still counts toward the
-// backup age. See StoreStatus.NewestUnverified.
-func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool {
+// backup age. See StoreStatus.NewestUnverified. isNext is true for the newest file of a store that is up.
+func (s *Store) countsAsUnverified(f File, state *fileState, isNext bool) bool {
 	if f.Verification.hasValidChecksum() && !f.Invalid() {
 		return true
 	}
@@ -441,7 +451,7 @@ func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool
 
 	isUnread := f.Verification == nil && state.err == nil
 	hasSeenValidSnapshot := s.usage != nil
-	awaitsFirstResult := isNewest && isUnread && !hasSeenValidSnapshot
+	awaitsFirstResult := isNext && isUnread && !hasSeenValidSnapshot
 	return !s.Config.Verify || awaitsFirstResult
 }
 

@@ -93,9 +93,20 @@ func VerifyFile(ctx context.Context, path, scratch string, progress func(read in
 // verifyFile verifies a listed file. It returns an error if the store fails, or if the file appears
 // invalid but has changed since it was listed.
 func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verification, error) {
+	// A context cannot interrupt a read from a local file, so stop waiting if the verification makes no progress.
+	ctx, stallTimer, cancel := withStallTimeout(ctx)
+	defer cancel()
+	noteProgress := func(read int64) {
+		stallTimer.Stop() // progress may wait for other stores
+		if progress != nil {
+			progress(read)
+		}
+		stallTimer.Reset(stallTimeout)
+	}
+
 	return runInSlot(ctx, s.verifySlot, func() (Verification, error) {
 		var v Verification
-		err := s.verify(ctx, f, &v, progress)
+		err := s.verify(ctx, f, &v, noteProgress)
 		v.At = time.Now()
 
 		p, isProblem := errors.AsType[*Problem](err)
@@ -181,9 +192,7 @@ type pageReader struct {
 }
 
 func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
-	if p.source.progress != nil {
-		p.source.progress(p.source.bytesRead)
-	}
+	p.source.progress(p.source.bytesRead)
 	return p.file.ReadAt(buffer, offset)
 }
 
