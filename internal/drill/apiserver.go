@@ -209,6 +209,7 @@ func apiServerFlags(port int) []string {
 		"--tls-cert-file=tls.crt",
 		"--tls-private-key-file=tls.key",
 
+		"--anonymous-auth=false",
 		"--token-auth-file=tokens.csv",
 		"--authorization-mode=AlwaysAllow",
 		"--service-account-issuer=drill",
