@@ -122,6 +122,9 @@ type keyspaceSet struct {
 	keyspaces []*Keyspace
 	finder    keyspace.Finder
 	warnOnce  sync.Once
+
+	// allKeys is the number of keys in etcd, or 0 if they were not counted. See locateKeys.
+	allKeys atomic.Int64
 }
 
 func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
@@ -132,17 +135,16 @@ func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// unmatchedKeys returns the number of keys in etcd if no key is under a configured prefix, and 0 otherwise. It
-// also returns 0 if any prefix is under the API server's root, because that prefix is correct even without keys.
+// unmatchedKeys returns the number of keys in etcd if no key is under a configured prefix, and 0 otherwise.
 func (s *keyspaceSet) unmatchedKeys() int64 {
-	for _, k := range s.keyspaces {
-		hasKeys := k.ownCount().Keys > 0
-		foundKeysElsewhere := k.keysOutsidePrefix.Load() > 0
-		if hasKeys || !foundKeysElsewhere {
-			return 0
-		}
+	mayHaveKeys := func(k *Keyspace) bool {
+		c := k.ownCount()
+		return c.FinishedAt.IsZero() || c.Keys > 0
 	}
-	return s.keyspaces[0].keysOutsidePrefix.Load()
+	if slices.ContainsFunc(s.keyspaces, mayHaveKeys) {
+		return 0
+	}
+	return s.allKeys.Load()
 }
 
 // warnIfUnmatched logs a one-time warning if no key is under a configured prefix.
@@ -171,9 +173,6 @@ type Keyspace struct {
 
 	// lastRequestTime is how long the previous scan spent waiting for requests.
 	lastRequestTime time.Duration
-	// keysOutsidePrefix is the number of keys elsewhere in etcd, or 0 if the prefix is known to be correct or
-	// the keys were not counted. It is updated only when the prefix has no keys.
-	keysOutsidePrefix atomic.Int64
 
 	mu              sync.Mutex
 	lastObservation *etcd.Observation
@@ -300,7 +299,11 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 		}
 
 		if result.Keys == 0 {
-			if switched := k.handleEmptyPrefix(ctx, api); switched {
+			switched, err := k.locateKeys(ctx, api)
+			if err != nil { // expected if the etcd user can read only the prefix
+				k.log.Debug("cannot look for keys outside the prefix", "prefix", k.Prefix, "err", err)
+			}
+			if switched {
 				return 0 // scan the new prefix immediately
 			}
 			requestTime = time.Since(start) // include the search for another prefix
@@ -335,52 +338,33 @@ func (c slotClient) Range(ctx context.Context, request etcd.RangeRequest) (etcd.
 	return c.client.Range(ctx, request)
 }
 
-// handleEmptyPrefix is called when the prefix has no keys. If the prefix is under /registry/ but the API
-// server uses another root, as in OpenShift, handleEmptyPrefix switches to that root and returns true.
-// Otherwise, it records how many keys belong to other applications.
-func (k *Keyspace) handleEmptyPrefix(ctx context.Context, api keyspace.API) (switched bool) {
-	newPrefix, keysElsewhere, err := k.locateKeys(ctx, api)
-	if err != nil { // expected if the etcd user can read only the prefix
-		k.log.Debug("cannot look for keys outside the prefix", "prefix", k.Prefix, "err", err)
-	}
-
-	k.keysOutsidePrefix.Store(keysElsewhere)
-	if newPrefix == "" {
-		return false
-	}
-
-	k.switchPrefix(newPrefix)
-	return true
-}
-
-// locateKeys is called for a prefix that has no keys. It returns either the equivalent prefix under the API
-// server's root or the number of keys that belong to other applications.
-func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (newPrefix string, keysElsewhere int64, err error) {
-	suffix, usesDefaultRoot := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
+// locateKeys is called when the prefix has no keys. If the prefix is under /registry/ but the API server uses
+// another root, locateKeys switches to that root. Otherwise, the first prefix counts the keys that are elsewhere.
+func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (switched bool, err error) {
+	var allKeys int64
 	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
-
-	// Skip the search if it cannot matter: a custom prefix is never switched, and keys elsewhere are
-	// reported only if no prefix has any keys.
-	if !usesDefaultRoot && slices.ContainsFunc(k.set.keyspaces, hasKeys) {
-		return "", 0, nil
+	isFirstPrefix := k == k.set.keyspaces[0]
+	if isFirstPrefix {
+		defer func() { k.set.allKeys.Store(allKeys) }()
 	}
 
-	root, keys, err := k.set.finder.Root(ctx, api)
-	switch {
-	case err != nil:
-		return "", 0, err
-	case root == "": // not a Kubernetes cluster
-		return "", keys, nil
-	case strings.HasPrefix(k.Prefix, root):
-		// The prefix is correct but has no keys. Events, for example, may be stored in another etcd cluster.
-		return "", 0, nil
-	case usesDefaultRoot:
-		return root + suffix, 0, nil
+	if suffix, usesDefaultRoot := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot); usesDefaultRoot {
+		root, err := k.set.finder.Root(ctx, api)
+		switch {
+		case err != nil:
+			return false, err
+		case root == kubernetes.DefaultRoot: // the prefix is correct: events, for example, may be in another etcd
+			return false, nil
+		case root != "":
+			k.switchPrefix(root + suffix)
+			return true, nil
+		}
 	}
 
-	// This is a Kubernetes cluster, but the prefix is outside the API server's root.
-	keys, err = k.set.finder.CountKeys(ctx, api)
-	return "", keys, err
+	if isFirstPrefix && !slices.ContainsFunc(k.set.keyspaces, hasKeys) {
+		allKeys, err = k.set.finder.CountKeys(ctx, api)
+	}
+	return false, err
 }
 
 func (k *Keyspace) switchPrefix(prefix string) {

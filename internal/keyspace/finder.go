@@ -4,75 +4,63 @@ package keyspace
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// Finder examines a cluster whose configured prefix has no keys. It looks for a Kubernetes prefix or counts
-// all keys, and it caches the results, so it is cheap enough to use after every scan. A Finder is safe for
-// concurrent use, and the zero value is ready to use.
+// maxRootSearchTime limits a Finder's search, which is slow if another application has many directories.
+const maxRootSearchTime = 6 * time.Second
+
+// Finder examines a cluster whose configured prefix has no keys. It remembers what it has found, so it is cheap
+// enough to use after every scan. A Finder is safe for concurrent use, and the zero value is ready to use.
 type Finder struct {
-	mu               sync.Mutex
-	root             string
-	parts            []part // from the last count of all keys
-	keysAtLastSearch int64  // number of keys when a custom root was last searched for
+	mu       sync.Mutex
+	root     string
+	searched bool
+
+	parts      []part // from the last count of all keys
+	counted    bool
+	fewestKeys int64 // the lowest count since the last search
 }
 
-// Root returns the prefix of a Kubernetes API server. If no such prefix is found, Root instead returns the
-// number of keys, as counted by CountKeys.
-func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, err error) {
+// Root returns the result of FindRoot. Because the search walks whole directories, it is repeated only if it
+// has found nothing and CountKeys has since seen the number of keys more than double.
+func (f *Finder) Root(ctx context.Context, api API) (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if f.root == "" {
-		if f.root, err = findDefaultRoot(ctx, api, namespaceBounds); err != nil {
-			return "", 0, err
-		}
-	}
-	if f.root != "" {
-		return f.root, 0, nil
+	if f.root != "" || f.searched {
+		return f.root, nil
 	}
 
-	if keys, err = f.count(ctx, api); err != nil {
-		return "", 0, err
-	}
+	searchCtx, cancel := context.WithTimeout(ctx, maxRootSearchTime)
+	defer cancel()
 
-	// The following search walks whole directories, so it is repeated only when the number of keys has more
-	// than doubled from its lowest value since the last search.
-	f.keysAtLastSearch = min(f.keysAtLastSearch, keys)
-	if keys <= 2*f.keysAtLastSearch {
-		return "", keys, nil
-	}
-
-	if root, err = searchAllRoots(ctx, api); err != nil {
-		return "", 0, err
+	root, err := FindRoot(searchCtx, api)
+	if err != nil && !isOver(searchCtx) {
+		return "", err
 	}
 
 	f.root = root
-	f.keysAtLastSearch = keys
-	if root != "" {
-		return root, 0, nil
-	}
-	return "", keys, nil
+	f.searched = true
+	f.counted = false
+	return root, nil
 }
 
 // CountKeys counts all keys except the API server's compact_rev_key and the remediator's keys under /etcdops/.
 func (f *Finder) CountKeys(ctx context.Context, api API) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.count(ctx, api)
-}
 
-// count implements CountKeys. The caller must hold f.mu.
-func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	s := &scan{api: &pacer{api: api}, partsLeft: maxParts - len(f.parts), pageSize: 1, totalOnly: true}
 	if len(f.parts) == 0 {
-		directories := append(kubernetes.DefaultRoots(), "", "/", kubernetes.EventsPrefix(kubernetes.DefaultRoot))
-		s.splitPoints = splitPointsOf(directories...)
+		s.splitPoints = splitPointsOf("", "/", kubernetes.DefaultRoot, kubernetes.EventsPrefix(kubernetes.DefaultRoot))
 	}
 	if err := s.run(ctx, "", f.parts); err != nil {
 		return 0, fmt.Errorf("count all keys: %w", err)
@@ -85,48 +73,80 @@ func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 		if err != nil {
 			return 0, fmt.Errorf("count all keys: %w", err)
 		}
-		keys -= response.Count
+		keys = max(keys-response.Count, 0)
 	}
-	return max(keys, 0), nil
+
+	if !f.counted || keys < f.fewestKeys {
+		f.counted = true
+		f.fewestKeys = keys
+	}
+	if keys > 2*f.fewestKeys {
+		f.searched = false
+	}
+	return keys, nil
 }
 
-// searchAllRoots returns the first default root that has any keys, falling back to a search for a custom
-// root. It returns an empty string if no root is found.
-func searchAllRoots(ctx context.Context, api API) (string, error) {
-	// Check all keys under the default roots because an etcd that stores only events has no namespaces.
-	root, err := findDefaultRoot(ctx, api, allKeyBounds)
-	if err != nil || root != "" {
-		return root, err
+// FindRoot returns the prefix under which a Kubernetes API server stores its objects, or "" if there is none.
+// Its errors contain no part of any key.
+func FindRoot(ctx context.Context, api API) (string, error) {
+	paced := &pacer{api: api}
+
+	// If /registry/ is in use, any other root belongs to another Kubernetes cluster. Count the namespaces
+	// first because that is cheaper than counting all keys.
+	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
+		response, err := paced.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
+		if err != nil {
+			return "", err
+		}
+		if response.Count > 0 {
+			return kubernetes.DefaultRoot, nil
+		}
 	}
-	return FindRoot(ctx, api, "/")
+	return findRootUnder(ctx, paced, "/")
 }
 
-// findDefaultRoot returns the first default root that has any keys, or an empty string. boundsOf selects the
-// keys to check, with one request for each pair of consecutive bounds.
-func findDefaultRoot(ctx context.Context, api API, boundsOf func(root string) []string) (string, error) {
-	s := &scan{api: api}
-	for _, root := range kubernetes.DefaultRoots() {
-		bounds := boundsOf(root)
-		for i := range len(bounds) - 1 {
-			n, _, err := s.query(ctx, bounds[i], bounds[i+1], 0)
-			if err != nil {
-				return "", fmt.Errorf("search for keys under %q: %w", root, err)
-			}
-			if n > 0 {
-				return root, nil
+// findRootUnder searches a directory for a root such as /kubernetes.io/ or /k8s/prod/.
+func findRootUnder(ctx context.Context, api *pacer, parent string) (string, error) {
+	const maxCandidates = 20 // only the subdirectories with the most keys are checked
+	top, err := New(parent, maxCandidates).Scan(ctx, api.api)
+	if err != nil {
+		return "", errors.Unwrap(err) // without the name of the directory
+	}
+
+	for _, g := range top.Groups {
+		root := parent + string(g.Name) + "/"
+		found, err := isRoot(ctx, api, root)
+		if err != nil {
+			return "", err
+		}
+		if found {
+			return root, nil
+		}
+
+		// Descend only one level because --etcd-prefix rarely has more than two segments.
+		if parent == "/" {
+			if deeper, err := findRootUnder(ctx, api, root); err != nil || deeper != "" {
+				return deeper, err
 			}
 		}
 	}
 	return "", nil
 }
 
-// namespaceBounds returns the bounds of the Namespace objects under root.
-func namespaceBounds(root string) []string {
-	namespaces := kubernetes.NamespacesPrefix(root)
-	return []string{namespaces, prefixEnd(namespaces)}
-}
+// isRoot reports whether an API server stores its objects under directory. Any application may have directories
+// named namespaces and events, so only a value is evidence. An etcd that stores only events has no namespaces.
+func isRoot(ctx context.Context, api API, directory string) (bool, error) {
+	for _, prefix := range []string{kubernetes.NamespacesPrefix(directory), kubernetes.EventsPrefix(directory)} {
+		response, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Limit: 1})
+		if err != nil {
+			return false, err
+		}
 
-// allKeyBounds returns bounds that divide all keys under root into several spans.
-func allKeyBounds(root string) []string {
-	return slices.Concat([]string{root}, splitPointsOf(root, kubernetes.EventsPrefix(root)), []string{prefixEnd(root)})
+		for _, kv := range response.Keys {
+			if kubernetes.IsCoreObject(strings.TrimPrefix(string(kv.Key), prefix), kv.Value) {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
 }

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
@@ -104,52 +103,6 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	result.Requests = paced.requests
 	result.RequestTime = paced.requestTime
 	return result, nil
-}
-
-// FindRoot searches the parent directory for the prefix of a Kubernetes API server, such as OpenShift's
-// /kubernetes.io/ or a custom /k8s/prod/. It returns an empty string if no such prefix is found.
-func FindRoot(ctx context.Context, api API, parent string) (string, error) {
-	const maxCandidates = 20 // only the subdirectories with the most keys are checked
-	top, err := New(parent, maxCandidates).Scan(ctx, api)
-	if err != nil {
-		return "", err
-	}
-
-	for _, g := range top.Groups {
-		root := parent + string(g.Name) + "/"
-		for _, prefix := range []string{kubernetes.NamespacesPrefix(root), kubernetes.EventsPrefix(root)} {
-			r, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
-			if err != nil || r.Count > 0 {
-				return root, err
-			}
-		}
-
-		// Descend only one level because --etcd-prefix rarely has more than two segments.
-		if parent == "/" {
-			if deeper, err := FindRoot(ctx, api, root); err != nil || deeper != "" {
-				return deeper, err
-			}
-		}
-	}
-	return "", nil
-}
-
-// isRoot reports whether an API server stores its objects under directory. Any application may have directories
-// named namespaces and events, so only a value is evidence. An etcd that stores only events has no namespaces.
-func isRoot(ctx context.Context, api API, directory string) (bool, error) {
-	for _, prefix := range []string{kubernetes.NamespacesPrefix(directory), kubernetes.EventsPrefix(directory)} {
-		response, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Limit: 1})
-		if err != nil {
-			return false, err
-		}
-
-		for _, kv := range response.Keys {
-			if kubernetes.IsCoreObject(strings.TrimPrefix(string(kv.Key), prefix), kv.Value) {
-				return true, nil
-			}
-		}
-	}
-	return false, nil
 }
 
 // result adds up the parts of each group and lists the maxGroups largest groups.

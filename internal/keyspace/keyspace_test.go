@@ -21,6 +21,7 @@ import (
 type store struct {
 	keys         []string // sorted
 	deniedPrefix string   // reads under this prefix are denied
+	values       map[string]string
 	requests     int
 	maxWalked    int // most keys walked by a single request
 	walked       int // keys walked by all requests
@@ -61,7 +62,7 @@ func (s *store) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeRes
 	response := etcd.RangeResponse{Count: int64(end - first)}
 	if !req.CountOnly {
 		for _, key := range s.keys[first:min(end, first+int(req.Limit))] {
-			response.Keys = append(response.Keys, etcd.KeyValue{Key: []byte(key)})
+			response.Keys = append(response.Keys, etcd.KeyValue{Key: []byte(key), Value: []byte(s.values[key])})
 		}
 	}
 	return response, ctx.Err()
@@ -288,19 +289,34 @@ func TestLargeSpansAreSplit(t *testing.T) {
 	}
 }
 
-// FindRoot finds an API server's prefix among the keys of other applications.
+// FindRoot finds an API server's prefix among the keys of other applications, and is not misled by their names.
 func TestRoot(t *testing.T) {
-	other := numbered("/calico/resources/%d", 50)
+	const event = `{"kind":"Event","apiVersion":"v1","metadata":{"name":"a","namespace":"ci","uid":"1"}}`
 
-	for _, want := range []string{"", "/kubernetes.io/", "/k8s/prod/"} {
-		s := newStore(other...)
-		if want != "" {
-			s.put(want+"namespaces/default", want+"pods/default/a")
-		}
+	for _, test := range []struct{ key, value, want string }{
+		{key: "/registry/pods/default/a", want: "/registry/"},
+		{key: "/kubernetes.io/namespaces/default", value: "k8s\x00\n", want: "/kubernetes.io/"},
+		{key: "/k8s/prod/namespaces/default", value: "k8s:enc:aescbc:v1:key1:x", want: "/k8s/prod/"},
+		{key: "/k8s/events/ci/a", value: event, want: "/k8s/"},
 
-		if root, err := FindRoot(t.Context(), s, "/"); root != want || err != nil {
-			t.Errorf("found %q (%v), want %q", root, err, want)
+		{key: "/archive/events/alice/a", value: event},
+		{key: "/shop/events/ci/a", value: strings.Replace(event, "v1", "shop/v1", 1)},
+		{key: "/shop/namespaces/alice", value: "k8s-cluster-1"},
+		{key: "/kubernetes.io/namespaces/default", value: `{"total": 3}`},
+		{key: "/events/events/alice", value: "\x8f\x03\xd1"},
+	} {
+		s := newStore(append(numbered("/calico/resources/%d", 50), test.key)...)
+		s.values = map[string]string{test.key: test.value}
+
+		if root, err := FindRoot(t.Context(), s); root != test.want || err != nil {
+			t.Errorf("%s: found %q (%v), want %q", test.key, root, err, test.want)
 		}
+	}
+
+	s := newStore("/PRIVATE/a/1")
+	s.deniedPrefix = "/PRIVATE/d"
+	if _, err := FindRoot(t.Context(), s); !errors.Is(err, etcd.ErrPermissionDenied) || strings.Contains(err.Error(), "PRIVATE") {
+		t.Errorf("got the error %v, want one without the directory's name", err)
 	}
 }
 
@@ -324,9 +340,8 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 		store *store
 		root  string
 	}{
-		"no events":            {store: withoutEvents("/registry/"), root: "/registry/"},
-		"OpenShift, no events": {store: withoutEvents("/kubernetes.io/"), root: "/kubernetes.io/"},
-		"only events":          {store: onlyEvents, root: "/registry/"},
+		"no events":   {store: withoutEvents("/registry/"), root: "/registry/"},
+		"only events": {store: onlyEvents, root: "/registry/"},
 	} {
 		s := test.store
 		var finder Finder
@@ -334,10 +349,12 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 		for scan := range 3 {
 			s.requests = 0
 			for _, c := range counters {
-				scanAndCheck(t, c, s)
-			}
-			if root, _, err := finder.Root(t.Context(), s); root != test.root || err != nil {
-				t.Errorf("%s: got root %q (%v), want %q", name, root, err, test.root)
+				if scanAndCheck(t, c, s).Keys > 0 {
+					continue
+				}
+				if root, err := finder.Root(t.Context(), s); root != test.root || err != nil {
+					t.Errorf("%s: got root %q (%v), want %q", name, root, err, test.root)
+				}
 			}
 
 			if s.maxWalked > maxWindowKeys+500 {
@@ -359,7 +376,9 @@ func TestOtherApplications(t *testing.T) {
 		t.Helper()
 		s.requests = 0
 		s.maxWalked = 0
-		if root, keys, err := finder.Root(t.Context(), s); root != wantRoot || keys != wantKeys || err != nil {
+		root, rootErr := finder.Root(t.Context(), s)
+		keys, err := finder.CountKeys(t.Context(), s)
+		if err = errors.Join(rootErr, err); root != wantRoot || keys != wantKeys || err != nil {
 			t.Fatalf("root %q and %d keys (%v), want %q and %d", root, keys, err, wantRoot, wantKeys)
 		}
 	}
@@ -380,5 +399,7 @@ func TestOtherApplications(t *testing.T) {
 	s.delete(func(string) bool { return true })
 	expect("", 0)
 	s.put("/k8s/prod/namespaces/default")
-	expect("/k8s/prod/", 0)
+	s.values = map[string]string{"/k8s/prod/namespaces/default": "k8s\x00"}
+	expect("", 1)
+	expect("/k8s/prod/", 1)
 }

@@ -31,22 +31,10 @@ const (
 	maxWalkTime = 20 * time.Millisecond
 )
 
-// FindPrefix returns /registry/events/. If the API server stores its objects under a root other than /registry/,
-// as on OpenShift, FindPrefix returns the corresponding prefix under that root.
+// FindPrefix returns the prefix of the events under the API server's root. If there is no root or permission is
+// denied, it returns /registry/events/.
 func FindPrefix(ctx context.Context, api keyspace.API) (string, error) {
-	// If /registry/ is in use, any other root belongs to another Kubernetes cluster. Count the namespaces
-	// first because that is cheaper than counting all keys. If permission is denied, use the default.
-	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
-		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
-		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
-			return kubernetes.EventsPrefix(kubernetes.DefaultRoot), nil
-		}
-		if err != nil {
-			return "", fmt.Errorf("find the events prefix: %w", err)
-		}
-	}
-
-	root, err := keyspace.FindRoot(ctx, api, "/")
+	root, err := keyspace.FindRoot(ctx, api)
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) {
 		return "", fmt.Errorf("find the events prefix: %w", err)
 	}

@@ -308,6 +308,8 @@ func TestKeyspace(t *testing.T) {
 	// If there are no keys under /registry/, the exporter finds the prefix that OpenShift uses.
 	_, err = client.Delete(t.Context(), "/registry", clientv3.WithPrefix())
 	must(t, err)
+	_, err = client.Put(t.Context(), "/kubernetes.io/namespaces/default", "k8s\x00")
+	must(t, err)
 	e = startExporter(t, flagsFor(l, l.Endpoints()...)...)
 	e.awaitSeries(t, "the other prefix is counted", "/metrics", `keyspace_group_keys{prefix="/kubernetes.io/",group="events"} 30`)
 }

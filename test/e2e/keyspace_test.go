@@ -32,7 +32,11 @@ func TestUnmatchedKeys(t *testing.T) {
 		"only events, all expired":   {keys: []string{"compact_rev_key"}},
 		"one of two prefixes in use": {keyspaces: "[{prefix: /a/}, {prefix: /b/}]", keys: []string{"/b/1", "/c/1"}},
 		"other applications":         {keys: []string{"PRIVATE/meta/1", "/PRIVATE/routes/1", "PRIVATE"}, unmatched: 3},
-		"typo":                       {keyspaces: "[{prefix: /regisrty/}]", keys: []string{"/registry/namespaces/a"}, unmatched: 1},
+		"directories named like Kubernetes resources": {
+			keys:      []string{"/shop/events/PRIVATE/1", "/shop/PRIVATE/cart", "/a/b/namespaces/PRIVATE/1", "/kubernetes.io/events/PRIVATE/1"},
+			unmatched: 4,
+		},
+		"typo": {keyspaces: "[{prefix: /regisrty/}]", keys: []string{"/registry/namespaces/a"}, unmatched: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := client.Delete(t.Context(), "", clientv3.WithFromKey())
