@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -273,11 +274,23 @@ func (t *TLS) check(at location) {
 	case t.CertFile == "" && t.KeyFile != "":
 		at.field("key_file").errorf("a key requires a client certificate: set %s", at.field("cert_file").name())
 	case t.CertFile != "":
-		if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
-			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", withoutFileName(err))
+		if err := t.checkKeyPair(); err != nil {
+			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", err)
 		}
 		at.field("key_file").warnIfWorldReadable(t.KeyFile)
 	}
+}
+
+// checkKeyPair returns an error unless the certificate and key can be read and belong together.
+func (t *TLS) checkKeyPair() error {
+	certificate, certificateErr := readFile(t.CertFile)
+	key, keyErr := readFile(t.KeyFile)
+	if err := cmp.Or(certificateErr, keyErr); err != nil {
+		return err
+	}
+
+	_, err := tls.X509KeyPair(certificate, key)
+	return err
 }
 
 // Auth holds the credentials of an etcd user.
@@ -392,6 +405,12 @@ func (b *Backup) check(at location) {
 		at.errorf("either path or objstore is required, but not both")
 	}
 
+	// Only the programs that open the store need this file, so its errors are left to them. If it hangs, however,
+	// the cluster must fail here, before it delays the opening of the other clusters.
+	if hasObjStore && b.ObjStore.ConfigFile != "" {
+		_, _ = readFile(b.ObjStore.ConfigFile)
+	}
+
 	if b.CheckInterval == 0 {
 		b.CheckInterval = 30 * time.Second
 		if hasObjStore {
@@ -399,7 +418,7 @@ func (b *Backup) check(at location) {
 		}
 	}
 
-	b.Glob = strings.ContainsAny(b.Path, "*?[")
+	b.Glob = isGlob(b.Path)
 	for name, pattern := range map[string]string{"path": b.Path, "pattern": b.Pattern} {
 		if _, err := filepath.Match(pattern, ""); err != nil {
 			at.field(name).errorf("invalid pattern: check the brackets and backslashes")

@@ -20,20 +20,21 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 // Config is the content of a configuration file.
 type Config struct {
 	// The etcd clusters to connect to. At least one is required unless `cluster_files` is set.
 	Clusters []Cluster `yaml:"clusters"`
-	// Glob patterns for files that define additional clusters, such as `clusters/*.yml`. Each file contains a
-	// `clusters` field, a list of clusters, or a single cluster. Changes to these files take effect within 5 seconds,
+	// Glob patterns for files that define additional clusters, such as `clusters/*.yml`. Each file contains the
+	// fields of one cluster, and is as trusted as this file. Changes to these files take effect within 5 seconds,
 	// without a reload.
 	ClusterFiles []string `yaml:"cluster_files" type:"list of file patterns"`
 	// Settings for automated remediation. Used only by etcd_remediator.
@@ -89,12 +90,11 @@ func parseYAML(data []byte) (*yaml.Node, error) {
 
 // diagnostics collects the problems and warnings found in a configuration.
 type diagnostics struct {
-	file              string            // empty if the configuration comes from flags
-	lines             map[string]int    // line number of each field in the file, by path
-	originByPath      map[string]string // the flag or variable that set each field, by path
-	settingNameByPath map[string]string // the flag or variable to suggest for setting each field, by path
-	problems          []problem
-	warnings          []string
+	file         string            // empty if the configuration comes from flags
+	lines        map[string]int    // line number of each field in the file, by path
+	originByPath map[string]string // the flag, variable, or file that set each field, or the flag that would, by path
+	problems     []problem
+	warnings     []string
 }
 
 func newDiagnostics(file string) *diagnostics {
@@ -159,6 +159,11 @@ func (l location) item(i int) location {
 	return location{diagnostics: l.diagnostics, path: fmt.Sprintf("%s[%d]", l.path, i)}
 }
 
+// withoutProblems returns the same location with its own, empty list of problems and warnings.
+func (l location) withoutProblems() location {
+	return location{diagnostics: &diagnostics{file: l.file, lines: l.lines, originByPath: l.originByPath}, path: l.path}
+}
+
 // setLine records the line on which the field appears in the file.
 func (l location) setLine(line int) { l.lines[l.path] = line }
 
@@ -169,7 +174,7 @@ func (l location) isSet() bool { return l.lines[l.path] > 0 }
 // Messages that suggest another setting must use it unless that setting can only come from a file.
 func (l location) name() string {
 	key := l.path[strings.LastIndex(l.path, ".")+1:]
-	return cmp.Or(l.settingNameByPath[l.path], key)
+	return cmp.Or(l.originByPath[l.path], key)
 }
 
 func (l location) errorf(format string, args ...any) {
@@ -201,7 +206,10 @@ func (l location) message(format string, args ...any) (line int, text string) {
 		}
 	}
 
-	return line, fmt.Sprintf("%s:%d: %s: %s", l.file, max(line, 1), l.path, text)
+	if l.path != "" {
+		text = l.path + ": " + text
+	}
+	return line, fmt.Sprintf("%s:%d: %s", l.file, max(line, 1), text)
 }
 
 // parentPath removes the last field name or index from a path. It returns "" for a top-level field.
@@ -232,10 +240,10 @@ func checkName(at location, name string) {
 	}
 }
 
-// readFile is like os.ReadFile, but omits the file name from errors in case the user entered the secret itself
+// readFile is like disk.ReadFile, but omits the file name from errors in case the user entered the secret itself
 // instead of a file name.
 func readFile(name string) ([]byte, error) {
-	data, err := os.ReadFile(name)
+	data, err := disk.ReadFile(name)
 	return data, withoutFileName(err)
 }
 

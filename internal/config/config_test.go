@@ -75,6 +75,7 @@ spec:
 		"password":               "hunter2\n",
 		"empty":                  "",
 		"etcd.yaml":              manifest,
+		"clusters/.keep":         "",
 	})
 	return dir
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // writeFiles writes files under dir, creating subdirectories as needed.
@@ -47,11 +46,11 @@ func clusterText(name string, port int, extraFields string) string {
 // builds on the previous steps.
 func TestClustersComeAndGo(t *testing.T) {
 	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{"etcdops.yml": "cluster_files: ['*.yml', 'c/*']"})
+	writeFiles(t, dir, map[string]string{"etcdops.yml": "cluster_files: ['*.yml', 'c/*']", "c/.keep": ""})
 	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
 	c, err := loader.Load()
-	if err != nil || len(c.Warnings) != 1 {
-		t.Fatalf("got %+v, %v without cluster files; want one warning", c, err)
+	if err != nil || summary(c) != "failed:cluster_files" {
+		t.Fatalf("got %+v, %v without cluster files; want a failure", c, err)
 	}
 
 	const password = "auth: {username: u, password_file: ../password}"
@@ -68,15 +67,13 @@ func TestClustersComeAndGo(t *testing.T) {
 			name:  "an editor's file and a directory",
 			write: map[string]string{"c/.m.yml.swp": "\x00", "c/old/m.yml": "x"},
 		},
+		{name: "a second cluster", write: map[string]string{"c/n.yml": clusterText("n", 1, "")}, want: "m:1 n:1"},
+		{name: "a changed file", write: map[string]string{"c/n.yml": clusterText("n", 2, "")}, want: "m:1 n:2"},
 		{
-			name:  "a list",
-			write: map[string]string{"c/n.yml": "[" + clusterText("n", 1, "") + "]"},
-			want:  "m:1 n:1",
-		},
-		{
-			name:  "a changed file",
-			write: map[string]string{"c/n.yml": "clusters: [" + clusterText("n", 2, "") + "]"},
-			want:  "m:1 n:2",
+			name:    "a list",
+			write:   map[string]string{"c/n.yml": "[" + clusterText("n", 3, "") + "]"},
+			want:    "m:1 n:2 failed:n",
+			wantErr: "n.yml:1: a cluster file holds exactly one cluster: write its fields at the top level",
 		},
 		{
 			name:    "a half-written file",
@@ -98,27 +95,23 @@ func TestClustersComeAndGo(t *testing.T) {
 			wantErr: "x y.yml:1: invalid YAML",
 		},
 		{
-			name:    "remediation settings in a cluster file",
-			write:   map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"},
+			name:    "a clusters field",
+			write:   map[string]string{"c/x y.yml": "clusters: []"},
 			want:    "m:1 failed:x_y",
-			wantErr: "cannot have other fields",
+			wantErr: "holds exactly one cluster",
 		},
 		{
-			name:  "a file without clusters",
-			write: map[string]string{"c/x y.yml": "clusters: []"},
-			want:  "m:1",
-		},
-		{
-			name:    "a missing password, next to a valid cluster",
-			write:   map[string]string{"c/p.yml": "[" + clusterText("p", 1, password) + "," + clusterText("q", 1, "") + "]"},
-			want:    "m:1 q:1 failed:p",
-			wantErr: "p.yml:1: clusters[0].auth.password_file: cannot read the file: no such file or directory (cluster p)",
+			name:    "a missing password",
+			remove:  "c/x y.yml",
+			write:   map[string]string{"c/p.yml": clusterText("p", 1, password)},
+			want:    "m:1 failed:p",
+			wantErr: "p.yml:1: auth.password_file: cannot read the file: no such file or directory (cluster p)",
 		},
 		{name: "the password is still missing"},
 		{
 			name:  "the password file is created",
 			write: map[string]string{"password": "secret"},
-			want:  "m:1 p:1 q:1",
+			want:  "m:1 p:1",
 		},
 		{
 			name:    "a label that the metrics use",
@@ -169,31 +162,80 @@ func TestClustersComeAndGo(t *testing.T) {
 	}
 }
 
-// TestUnreadableFiles verifies that a stalled password file or a dangling symlink fails only the affected
-// cluster, and that the cluster recovers once its password can be read.
-func TestUnreadableFiles(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{
-		"etcdops.yml": "cluster_files: [c/*]",
-		"c/a":         clusterText("a", 1, "auth: {username: u, password_file: ../pipe}"),
-		"c/b":         clusterText("b", 1, ""),
-	})
-	pipe := filepath.Join(dir, "pipe") // reading the pipe blocks, as on an unresponsive file system
-	must(t, errors.Join(syscall.Mkfifo(pipe, 0o600), os.Symlink("nowhere", filepath.Join(dir, "c/link"))))
+// TestUnsuitableFiles checks that a file that is huge, or that would block its reader, fails only its own cluster.
+func TestUnsuitableFiles(t *testing.T) {
+	for _, fields := range []string{
+		"auth: {username: u, password_file: FILE}",
+		"tls: {ca_file: FILE}",
+		"tls: {cert_file: FILE, key_file: b}",
+		"tls: {cert_file: b, key_file: FILE}",
+		"kubeadm_manifest: FILE",
+	} {
+		dir := t.TempDir()
+		writeFiles(t, dir, map[string]string{
+			"etcdops.yml": "cluster_files: [c/*]",
+			"huge":        "",
+			"c/a":         clusterText("a", 1, strings.ReplaceAll(fields, "FILE", "../huge")),
+			"c/b":         clusterText("b", 1, ""),
+			"c/c":         clusterText("c", 1, strings.ReplaceAll(fields, "FILE", "pipe")),
+		})
+		must(t, errors.Join(os.Truncate(filepath.Join(dir, "huge"), 5<<20), syscall.Mkfifo(filepath.Join(dir, "c/pipe"), 0o600)))
 
-	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
-	c, err := loader.Load()
-	if err != nil || summary(c) != "b:1 failed:a failed:link" {
-		t.Fatalf("got %+v with error %v, want only cluster b to be valid", c, err)
+		c, err := NewLoader(filepath.Join(dir, "etcdops.yml")).Load()
+		must(t, err)
+		rejected := strings.Count(fmt.Sprint(c.Err()), "must be a regular file of at most 4 MiB")
+		if summary(c) != "b:1 failed:a failed:c failed:pipe" || rejected != 3 {
+			t.Errorf("%s: got %q with the errors %v", fields, summary(c), c.Err())
+		}
 	}
+}
 
-	writeFiles(t, dir, map[string]string{"pipe": "secret"})
-	for changed := false; !changed; time.Sleep(time.Millisecond) {
-		c, changed = loader.Refresh()
-	}
-	if summary(c) != "a:1 b:1 failed:link" {
-		t.Errorf("got %q after the file system recovered, want clusters a and b to be valid", summary(c))
+// TestDirectoryGone checks that clusters keep their settings and fail, both in a refresh and in a reload, until
+// their directory is back. Only a directory that matches a glob may be removed.
+func TestDirectoryGone(t *testing.T) {
+	for name, test := range map[string]struct {
+		pattern   string
+		directory string
+		unmounted bool // whether an empty directory is left behind
+		want      string
+	}{
+		"missing":                 {pattern: "teams/a/*.yml", directory: "teams/a", want: "a:1 failed:a"},
+		"unmounted":               {pattern: "teams/a/*.yml", directory: "teams/a", unmounted: true, want: "a:1 failed:a"},
+		"named file":              {pattern: "teams/a/c.yml", directory: "teams/a", want: "a:1 failed:a"},
+		"missing above a glob":    {pattern: "teams/*/*.yml", directory: "teams", want: "a:1 b:1 failed:a failed:b"},
+		"unmounted above a glob":  {pattern: "teams/*/c.yml", directory: "teams", unmounted: true, want: "a:1 b:1 failed:a failed:b"},
+		"unmounted match of glob": {pattern: "teams/*/*.yml", directory: "teams/a", unmounted: true, want: "a:1 b:1 failed:a"},
+		"removed match of glob":   {pattern: "teams/*/*.yml", directory: "teams/a", want: "b:1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			writeFiles(t, dir, map[string]string{
+				"etcdops.yml":   "cluster_files: [" + test.pattern + "]",
+				"teams/README":  "",
+				"teams/a/c.yml": clusterText("a", 1, ""),
+				"teams/b/c.yml": clusterText("b", 1, ""),
+			})
+			loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
+			before, err := requireAllClusters(loader.Load())
+			must(t, err)
+
+			directory, elsewhere := filepath.Join(dir, test.directory), filepath.Join(dir, "elsewhere")
+			must(t, os.Rename(directory, elsewhere))
+			if test.unmounted {
+				must(t, os.Mkdir(directory, 0o700))
+			}
+			if c, changed := loader.Refresh(); !changed || summary(c) != test.want {
+				t.Fatalf("Refresh returned %+v, want %q", c, test.want)
+			}
+			if c, err := loader.Load(); err != nil || summary(c) != test.want {
+				t.Fatalf("Load returned %+v (%v), want %q", c, err, test.want)
+			}
+
+			must(t, errors.Join(os.RemoveAll(directory), os.Rename(elsewhere, directory)))
+			if c, changed := loader.Refresh(); !changed || summary(c) != summary(before) {
+				t.Errorf("got %+v when the directory was back, want %q", c, summary(before))
+			}
+		})
 	}
 }
 

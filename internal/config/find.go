@@ -26,7 +26,7 @@ func Find(flags Cluster, getenv func(string) string) (c *Config, source string, 
 
 // findUnder is like Find, but looks for the host's files under root.
 func findUnder(root string, flags Cluster, getenv func(string) string) (*Config, string, error) {
-	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagByField), settingNameByPath: maps.Clone(flagByField)}
+	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagByField)}
 	if err := f.readUser(); err != nil {
 		return nil, "", err
 	}
@@ -50,16 +50,15 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", suggestSudo(err)
 	}
 
-	c, err := loadCluster(f.cluster, &diagnostics{originByPath: f.origins, settingNameByPath: f.settingNameByPath})
+	c, err := FromCluster(f.cluster, f.origins)
 	return c, source, err
 }
 
 // finder fills in the settings that were not set by flags.
 type finder struct {
-	cluster           Cluster
-	getenv            func(string) string
-	origins           map[string]string // the flag, variable, or file that set each field, by path
-	settingNameByPath map[string]string // the flag or variable to suggest for setting each field, by path
+	cluster Cluster
+	getenv  func(string) string
+	origins map[string]string // the flag, variable, or file that set each field, by path
 }
 
 // clusterFieldPrefix is the prefix of all field paths in finder.origins.
@@ -125,17 +124,9 @@ func (f *finder) readTLS() error {
 		f.origins[clusterFieldPrefix+"tls.insecure_skip_verify"] = skipVerify
 	}
 
-	// Errors suggest a variable to users of variables, and a flag to users of flags.
-	f.settingNameByPath[clusterFieldPrefix+"tls.ca_file"] = "ETCDCTL_CACERT" // the alternative to skipping verification
-	hasKeyPairFlag := f.cluster.TLS.CertFile != "" || f.cluster.TLS.KeyFile != ""
-	if !hasKeyPairFlag {
-		f.settingNameByPath[clusterFieldPrefix+"tls.cert_file"] = "ETCDCTL_CERT"
-		f.settingNameByPath[clusterFieldPrefix+"tls.key_file"] = "ETCDCTL_KEY"
-	}
-
 	for _, file := range f.tlsFiles() {
-		if *file.name == "" {
-			*file.name = f.getenv(file.variable)
+		if name := f.getenv(file.variable); *file.name == "" && name != "" {
+			*file.name = name
 			f.origins[file.field] = file.variable
 		}
 	}
@@ -221,10 +212,12 @@ func (f *finder) readHost(root string) (source string, err error) {
 		for _, field := range []string{"endpoints", "kubeadm_manifest", "data_dirs", "wal_dirs", "metrics_urls"} {
 			f.origins[clusterFieldPrefix+field] = source
 		}
-		for _, setting := range f.tlsFiles() {
-			if *setting.name == "" {
-				f.origins[setting.field] = source
-			}
+		if c.TLS.CAFile == "" {
+			f.origins[clusterFieldPrefix+"tls.ca_file"] = source
+		}
+		if c.TLS.CertFile == "" && c.TLS.KeyFile == "" {
+			f.origins[clusterFieldPrefix+"tls.cert_file"] = source
+			f.origins[clusterFieldPrefix+"tls.key_file"] = source
 		}
 		return source, distribution.apply(file)
 	}

@@ -155,11 +155,11 @@ func TestFindErrors(t *testing.T) {
 		"invalid boolean":         {env: "INSECURE_SKIP_TLS_VERIFY=maybe", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: invalid"},
 		"password over unverified TLS": {
 			env:  "INSECURE_SKIP_TLS_VERIFY=1 USER=root:hunter2",
-			want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords are only sent over verified TLS: set ETCDCTL_CACERT instead",
+			want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords are only sent over verified TLS: set --etcd.ca-file instead",
 		},
 		"key without a certificate": {
 			env:  "KEY=client.key",
-			want: "ETCDCTL_KEY: a key requires a client certificate: set ETCDCTL_CERT",
+			want: "ETCDCTL_KEY: a key requires a client certificate: set --etcd.cert-file",
 		},
 		"certificate flag without a key": {
 			flags: Cluster{TLS: TLS{CertFile: "client.crt"}},

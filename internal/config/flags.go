@@ -22,11 +22,6 @@ func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagByField) 
 // FromCluster validates a single cluster that does not come from a file. The names map gives the flag or
 // option that errors should name in place of a field path such as clusters[0].endpoints.
 func FromCluster(c Cluster, names map[string]string) (*Config, error) {
-	return loadCluster(c, &diagnostics{originByPath: names, settingNameByPath: names})
-}
-
-// loadCluster returns a validated configuration with c as its only cluster.
-func loadCluster(c Cluster, diag *diagnostics) (*Config, error) {
 	c.Name = "default"
-	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, diag)
+	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &diagnostics{originByPath: names})
 }

@@ -72,7 +72,7 @@ func (g *Guard) ReadFile(ctx context.Context, name string) ([]byte, error) {
 // ReadFile is like Guard.ReadFile for callers that are already guarded. It may hang.
 func ReadFile(name string) ([]byte, error) {
 	// Check before opening the file, because opening a pipe blocks.
-	errUnsuitable := fmt.Errorf("%s: must be a regular file of at most %d MiB", name, maxFileBytes>>20)
+	errUnsuitable := &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("must be a regular file of at most %d MiB", maxFileBytes>>20)}
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, errUnsuitable
 	}

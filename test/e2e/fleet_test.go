@@ -119,6 +119,27 @@ func TestClusterFiles(t *testing.T) {
 	)
 }
 
+// TestClusterDirectoryGone checks that a missing directory of cluster files never looks like health.
+func TestClusterDirectoryGone(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	url := l.Endpoints()[0]
+	file := writeConfig(t, "cluster_files: [clusters/*.yml]")
+	directory, elsewhere := filepath.Join(filepath.Dir(file), "clusters"), t.TempDir()
+	write(t, filepath.Join(elsewhere, "shop.yml"), fmt.Sprintf("{name: shop, endpoints: ['%s']}", url))
+
+	check(t, runExporter(t, "--config.file="+file, "--config.check").failedWith("cannot read the directory"))
+	e := startExporter(t, "--config.file="+file)
+	check(t, e.scrape(t, "/metrics").has(`exporter_cluster_config_valid{name="clusters"} 0`))
+
+	must(t, os.Rename(elsewhere, directory))
+	e.awaitSeries(t, "the cluster is found", "/metrics", `exporter_cluster_config_valid{name="shop"} 1`)
+
+	must(t, os.Rename(directory, elsewhere))
+	e.awaitSeries(t, "the cluster has failed", "/metrics", `exporter_cluster_config_valid{name="shop"} 0`)
+	await(t, "the cluster is still monitored", func() error { return e.scrape(t, "/probe?cluster=shop").up(url) })
+}
+
 func TestShardsDivideClusters(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)

@@ -148,7 +148,9 @@ fleet:
   # Clusters by name, with the fields of `clusters[]` in docs/configuration.md. Each cluster gets
   # its own cluster file, so changes take effect without restarting any pods.
   clusters: {}
-  # Existing ConfigMaps with additional cluster files. Their keys must end in `.yml`.
+  # Existing ConfigMaps with additional cluster files, one cluster per key. The keys must end in
+  # `.yml`. A cluster file is as trusted as the main configuration: whoever can edit these ConfigMaps
+  # can obtain every credential in the pods.
   configMaps: []
   # Secret with the certificates and passwords for all clusters, mounted at
   # `/etc/etcdops/credentials`. You can create or change it after installing the chart.
