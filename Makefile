@@ -91,10 +91,11 @@ MIXIN = $(shell find mixin -name '*.jsonnet' -o -name '*.libsonnet')
 
 # make test runs the unit tests and the tests in test/quick.txt. make test-all adds all other tests
 # in E2E_PACKAGES. The slowest packages are listed first, so that they start first.
-UNIT_PACKAGES := ./cmd/... ./collector/... ./internal/... ./remediate/... ./tools/docgen
+# The drill is left to make test-all, because building its etcd server with -race takes minutes.
+UNIT_PACKAGES = $(filter-out %drill,$(shell $(GO) list ./cmd/... ./collector/... ./internal/... ./remediate/... ./tools/docgen))
 QUICK_ETCD := 3.7.3
 QUICK_PACKAGES := ./test/remediator ./test/e2e ./test/rules
-E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./tools/etcd_demo ./tools/etcd_lab ./tools/lab/...
+E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./internal/drill ./tools/etcd_demo ./tools/etcd_lab ./tools/lab/...
 QUICK_TESTS = $(shell awk '/^Test/ {gsub("/", "$$/^"); printf "%s^%s$$", separator, $$1; separator = "|"}' test/quick.txt)
 
 # $(call go_test,NAME) runs go test, and records its results for the summary.

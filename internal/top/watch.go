@@ -141,7 +141,7 @@ func watchMember(ctx context.Context, m member, prefix string, t *tally) error {
 		}
 
 		if ctx.Err() != nil {
-			return nil //nolint:nilerr // cancellation is the normal way to stop
+			return nil // cancellation is the normal way to stop
 		}
 		if err != nil {
 			return err
