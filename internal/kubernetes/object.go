@@ -5,6 +5,9 @@ package kubernetes
 import (
 	"bytes"
 	"errors"
+	"maps"
+	"reflect"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -48,6 +51,8 @@ type object struct {
 
 	encoded  []byte // without the envelope
 	protobuf bool   // false for JSON, which custom resources use
+
+	cachedContent map[string]any
 }
 
 // message is an API type with a generated protobuf decoder.
@@ -107,11 +112,18 @@ func (o *object) decode(into message) error {
 func (o *object) fullKind() string { return o.APIVersion + " " + o.Kind }
 
 // content returns the object's fields by their JSON names, without managedFields. For protobuf kinds that
-// newMessage does not list, it returns only the metadata. It returns nil if the object cannot be decoded.
+// goTypes does not list, it returns only the metadata. It returns nil if the object cannot be decoded.
 func (o *object) content() map[string]any {
+	if o.cachedContent != nil {
+		return o.cachedContent
+	}
+
 	var content map[string]any
 	if o.protobuf {
-		typed := newMessage(o.fullKind())
+		var typed message = &metav1.PartialObjectMetadata{}
+		if goType, found := goTypes[o.fullKind()]; found {
+			typed = reflect.New(goType).Interface().(message)
+		}
 		if o.decode(typed) != nil {
 			return nil
 		}
@@ -123,77 +135,52 @@ func (o *object) content() map[string]any {
 	if metadata, ok := content["metadata"].(map[string]any); ok {
 		delete(metadata, "managedFields")
 	}
+	o.cachedContent = content
 	return content
 }
 
-// newMessage returns an empty object of the given kind. The Go type is needed because protobuf does not
-// store field names. Each type adds to the binary size, so rarely updated kinds get a type that decodes
-// only their metadata.
-func newMessage(fullKind string) message {
-	switch fullKind {
-	case "v1 ConfigMap":
-		return &corev1.ConfigMap{}
-	case "v1 Endpoints":
-		return &corev1.Endpoints{} //nolint:staticcheck // deprecated, but clusters still write it
-	case "v1 Event":
-		return &corev1.Event{}
-	case "v1 Node":
-		return &corev1.Node{}
-	case "v1 PersistentVolume":
-		return &corev1.PersistentVolume{}
-	case "v1 PersistentVolumeClaim":
-		return &corev1.PersistentVolumeClaim{}
-	case "v1 Pod":
-		return &corev1.Pod{}
-	case "v1 ResourceQuota":
-		return &corev1.ResourceQuota{}
-	case "v1 Secret":
-		return &corev1.Secret{}
-	case "v1 Service":
-		return &corev1.Service{}
-	case "v1 ServiceAccount":
-		return &corev1.ServiceAccount{}
-	case "admissionregistration.k8s.io/v1 MutatingWebhookConfiguration":
-		return &admissionregistrationv1.MutatingWebhookConfiguration{}
-	case "admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration":
-		return &admissionregistrationv1.ValidatingWebhookConfiguration{}
-	case "apps/v1 DaemonSet":
-		return &appsv1.DaemonSet{}
-	case "apps/v1 Deployment":
-		return &appsv1.Deployment{}
-	case "apps/v1 ReplicaSet":
-		return &appsv1.ReplicaSet{}
-	case "apps/v1 StatefulSet":
-		return &appsv1.StatefulSet{}
-	case "autoscaling/v2 HorizontalPodAutoscaler":
-		return &autoscalingv2.HorizontalPodAutoscaler{}
-	case "batch/v1 CronJob":
-		return &batchv1.CronJob{}
-	case "batch/v1 Job":
-		return &batchv1.Job{}
-	case "coordination.k8s.io/v1 Lease":
-		return &coordinationv1.Lease{}
-	case "discovery.k8s.io/v1 EndpointSlice":
-		return &discoveryv1.EndpointSlice{}
-	case "networking.k8s.io/v1 Ingress":
-		return &networkingv1.Ingress{}
-	case "policy/v1 PodDisruptionBudget":
-		return &policyv1.PodDisruptionBudget{}
-	case "rbac.authorization.k8s.io/v1 ClusterRole":
-		return &rbacv1.ClusterRole{}
-	default:
-		return &metav1.PartialObjectMetadata{}
-	}
+// goTypes has the Go type for each kind, which is needed because protobuf does not store field names. Each
+// type adds to the binary size, so rarely updated kinds are left out.
+var goTypes = map[string]reflect.Type{
+	"v1 ConfigMap":             reflect.TypeFor[corev1.ConfigMap](),
+	"v1 Endpoints":             reflect.TypeFor[corev1.Endpoints](), //nolint:staticcheck // deprecated, but clusters still write it
+	"v1 Event":                 reflect.TypeFor[corev1.Event](),
+	"v1 Node":                  reflect.TypeFor[corev1.Node](),
+	"v1 PersistentVolume":      reflect.TypeFor[corev1.PersistentVolume](),
+	"v1 PersistentVolumeClaim": reflect.TypeFor[corev1.PersistentVolumeClaim](),
+	"v1 Pod":                   reflect.TypeFor[corev1.Pod](),
+	"v1 ResourceQuota":         reflect.TypeFor[corev1.ResourceQuota](),
+	"v1 Secret":                reflect.TypeFor[corev1.Secret](),
+	"v1 Service":               reflect.TypeFor[corev1.Service](),
+	"v1 ServiceAccount":        reflect.TypeFor[corev1.ServiceAccount](),
+	"admissionregistration.k8s.io/v1 MutatingWebhookConfiguration":   reflect.TypeFor[admissionregistrationv1.MutatingWebhookConfiguration](),
+	"admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration": reflect.TypeFor[admissionregistrationv1.ValidatingWebhookConfiguration](),
+	"apps/v1 DaemonSet":                        reflect.TypeFor[appsv1.DaemonSet](),
+	"apps/v1 Deployment":                       reflect.TypeFor[appsv1.Deployment](),
+	"apps/v1 ReplicaSet":                       reflect.TypeFor[appsv1.ReplicaSet](),
+	"apps/v1 StatefulSet":                      reflect.TypeFor[appsv1.StatefulSet](),
+	"autoscaling/v2 HorizontalPodAutoscaler":   reflect.TypeFor[autoscalingv2.HorizontalPodAutoscaler](),
+	"batch/v1 CronJob":                         reflect.TypeFor[batchv1.CronJob](),
+	"batch/v1 Job":                             reflect.TypeFor[batchv1.Job](),
+	"coordination.k8s.io/v1 Lease":             reflect.TypeFor[coordinationv1.Lease](),
+	"discovery.k8s.io/v1 EndpointSlice":        reflect.TypeFor[discoveryv1.EndpointSlice](),
+	"networking.k8s.io/v1 Ingress":             reflect.TypeFor[networkingv1.Ingress](),
+	"policy/v1 PodDisruptionBudget":            reflect.TypeFor[policyv1.PodDisruptionBudget](),
+	"rbac.authorization.k8s.io/v1 ClusterRole": reflect.TypeFor[rbacv1.ClusterRole](),
 }
 
-// withoutTimestamps returns the object without timestamps and managed fields, in a form that is useful only
-// for comparison. Timestamps are recognized by their format.
-func (o *object) withoutTimestamps() []byte {
-	if !o.protobuf {
-		text, _ := json.Marshal(clearTimestamps(o.content()))
-		return text
+// isUnchanged reports whether two versions of an object differ only in timestamps and managed fields.
+// Timestamps are recognized by their format.
+func isUnchanged(before, after *object) bool {
+	if before.protobuf && after.protobuf {
+		return bytes.Equal(before.withoutTimestamps(), after.withoutTimestamps())
 	}
+	return !before.protobuf && !after.protobuf && equalExceptTimestamps(before.content(), after.content())
+}
 
+// withoutTimestamps returns a protobuf object without timestamps and managed fields, in a form that is useful
+// only for comparison.
+func (o *object) withoutTimestamps() []byte {
 	metadata := o.ObjectMeta
 	metadata.ManagedFields = nil
 	encodedMetadata, _ := metadata.Marshal()
@@ -266,22 +253,21 @@ func isTime(message []byte) bool {
 	return protowire.ConsumeFieldValue(number, wireType, rest[tagSize:]) == len(rest)-tagSize
 }
 
-// clearTimestamps replaces the RFC 3339 timestamps in a decoded JSON value with nil and returns the result.
-// Maps and slices are modified in place.
-func clearTimestamps(value any) any {
-	switch v := value.(type) {
+// equalExceptTimestamps reports whether two decoded JSON values differ only in RFC 3339 timestamps.
+func equalExceptTimestamps(a, b any) bool {
+	switch a := a.(type) {
 	case map[string]any:
-		for name, field := range v {
-			v[name] = clearTimestamps(field)
-		}
+		b, ok := b.(map[string]any)
+		return ok && maps.EqualFunc(a, b, equalExceptTimestamps)
 	case []any:
-		for i, element := range v {
-			v[i] = clearTimestamps(element)
-		}
-	case string:
-		if _, err := time.Parse(time.RFC3339, v); err == nil {
-			return nil
-		}
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, equalExceptTimestamps)
 	}
-	return value
+	return a == b || isTimeOrNull(a) && isTimeOrNull(b)
+}
+
+func isTimeOrNull(value any) bool {
+	text, _ := value.(string)
+	_, err := time.Parse(time.RFC3339, text)
+	return err == nil || value == nil
 }

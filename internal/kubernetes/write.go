@@ -3,7 +3,6 @@
 package kubernetes
 
 import (
-	"bytes"
 	"cmp"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -82,7 +81,7 @@ func AttributeWrite(change Change) (w Write) {
 
 	w = writerOf(before, after)
 	// Renewing a Lease changes only a timestamp, but a renewal is not a redundant write.
-	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.withoutTimestamps(), after.withoutTimestamps())
+	w.Unchanged = after.fullKind() != leaseKind && isUnchanged(before, after)
 	return w
 }
 
