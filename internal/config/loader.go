@@ -379,7 +379,7 @@ func (l *Loader) check(d *definition) *definition {
 
 // guarded returns the result of an operation on path, or an error if the file system hangs.
 //
-//nolint:forbidigo // the guard has a timeout, and a canceled load would fail valid clusters
+//nolint:contextcheck,forbidigo,nolintlint // the guard has a timeout, and a canceled load would fail valid clusters
 func guarded[T any](l *Loader, path string, operation func() (T, error)) (T, error) {
 	return disk.Do(context.Background(), l.guard, path, operation)
 }
