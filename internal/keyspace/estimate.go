@@ -167,7 +167,9 @@ func (e *estimator) split(ctx context.Context, parent region, until time.Time) (
 	root := parent.root
 	if parent.directory == kubernetes.DefaultRoot {
 		root = parent.directory
-		s.splitPoints = splitPointsOf(root)
+		events := kubernetes.EventsPrefix(root) // in a span of their own, the events are walked only once
+		s.splitPoints = append(splitPointsOf(root), events, prefixEnd(events))
+		slices.Sort(s.splitPoints)
 	}
 	if err := s.explore(ctx, parent.from, parent.to); err != nil {
 		return nil, err
@@ -218,16 +220,17 @@ func (e *estimator) split(ctx context.Context, parent region, until time.Time) (
 // Range implements API for the scans in split. Counting a directory, reading its first values, and opening it
 // would each make etcd walk all of its keys, so one request serves all three.
 func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
-	if req.CountOnly {
-		r, err := e.count(ctx, string(req.From), string(req.To))
-		return etcd.RangeResponse{Count: r.keys}, err
+	if req.Limit > 1 {
+		req.Limit = min(req.Limit, maxPageValues)
+		return e.api.Range(ctx, req)
 	}
 
-	if r := e.counted[[2]string{string(req.From), string(req.To)}]; r.valuesRead > 0 && req.Limit == 1 {
-		return etcd.RangeResponse{Count: r.keys, Keys: []etcd.KeyValue{{Key: []byte(r.firstKey)}}}, nil
+	r, err := e.count(ctx, string(req.From), string(req.To))
+	response := etcd.RangeResponse{Count: r.keys}
+	if r.valuesRead > 0 {
+		response.Keys = []etcd.KeyValue{{Key: []byte(r.firstKey)}}
 	}
-	req.Limit = min(req.Limit, maxPageValues)
-	return e.api.Range(ctx, req)
+	return response, err
 }
 
 // count returns a span as a region whose keys have been counted and whose first values have been read.

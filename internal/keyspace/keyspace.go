@@ -30,7 +30,7 @@ const (
 	maxParts = 20_000
 	// maxInitialScanTime is how long the first scan looks for groups, so that there is a total soon even with
 	// thousands of groups. The next scan finds the remaining groups.
-	maxInitialScanTime = 8 * time.Second
+	maxInitialScanTime = 7 * time.Second
 	// maxPageKeys is the page size for listing keys that are directly under the prefix.
 	maxPageKeys = 1000
 	// maxSplitLength is how many bytes after the prefix are considered when a span is split. Kubernetes keys

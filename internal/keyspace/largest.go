@@ -190,7 +190,7 @@ func ownerOf(r region) Usage {
 
 	switch {
 	case first == "" && second == "": // the keys are not in a named directory
-		return Usage{}
+		return Usage{Prefix: r.root}
 	case first == "": // the path starts with a slash
 		return Usage{Prefix: r.root + "/" + second + "/"}
 	case r.root == "": // the keys do not belong to Kubernetes

@@ -147,7 +147,7 @@ func (s *slowStore) Range(ctx context.Context, req etcd.RangeRequest) (etcd.Rang
 }
 
 // Whatever the shape of a million keys, the first count and the estimate finish within the timeout of the status
-// command, and block writers for little more than a quarter of that time.
+// command, and block writers for little more than a fifth of that time.
 func TestCostIsBounded(t *testing.T) {
 	const keys = 1_000_000
 	for _, namespaces := range []int{1, 1000, 50_000} {
@@ -164,7 +164,7 @@ func TestCostIsBounded(t *testing.T) {
 				took := time.Since(start)
 
 				const lastRequest = time.Second / 2 // no pause follows it
-				if got != keys || err != nil || took > 13*time.Second || s.busy > took/4+lastRequest {
+				if got != keys || err != nil || took > 13*time.Second || s.busy > took/5+lastRequest {
 					t.Errorf("%s of %d namespaces: %d keys (%v) after %s, with writers blocked for %s",
 						name, namespaces, got, err, took, s.busy)
 				}

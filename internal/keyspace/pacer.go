@@ -12,12 +12,12 @@ import (
 
 const (
 	// pauseFactor is how much longer a pause is than the work that precedes it. A pacer thus blocks writers for
-	// a quarter of the time at most, which leaves room for the key counts and the estimate to overlap.
-	pauseFactor = 3
+	// a fifth of the time at most, which leaves room for the key counts and the estimate to overlap.
+	pauseFactor = 4
 	// minPause is the shortest pause. Shorter ones are added up because timers are not precise enough.
 	minPause = 5 * time.Millisecond
 	// maxPause limits the pause after a request that was held up by something else, such as a defragmentation.
-	maxPause = 3 * time.Second
+	maxPause = 2 * time.Second
 	// slowWork is how long etcd may work on any request before a pause follows. A request can be slow without
 	// counting many keys, because deleted keys stay in the index until they are compacted.
 	slowWork = 25 * time.Millisecond

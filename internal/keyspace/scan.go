@@ -46,6 +46,7 @@ func (s *scan) isLate() bool { return !s.groupsUntil.IsZero() && time.Now().Afte
 func splitPointsOf(directories ...string) []string {
 	var points []string
 	for _, directory := range directories {
+		points = append(points, prefixEnd(directory)) // a span that ends with its group is walked only once
 		for _, letter := range "defmpqs" {
 			points = append(points, directory+string(letter))
 		}
