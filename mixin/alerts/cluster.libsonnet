@@ -12,6 +12,7 @@ function(config) [
     expr: |||
       cluster:etcdops_healthy:sum == 0
       unless cluster:etcdops_unhealthy:sum <= cluster:etcdops_tolerated:max
+      unless on (%(clusterLabels)s) max by (%(clusterLabel)s) (etcdops_cluster_has_quorum{%(exporterSelector)s}) == 1
       or
       cluster:etcdops_healthy:sum{etcd_job!=""} <= cluster:etcdops_unhealthy:sum
       unless on (%(clusterLabels)s) cluster_member:etcd_missing:info
@@ -60,6 +61,8 @@ function(config) [
     expr: |||
       max by (%(memberLabels)s) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
       or
+      group by (%(clusterLabel)s, member) (last_over_time(etcdops_member_missing_revisions{%(exporterSelector)s}[5m]) > 0)
+      or
       min by (%(clusterLabel)s) (
         last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])
         unless
@@ -71,7 +74,7 @@ function(config) [
     labels: { severity: 'critical' },
     annotations: {
       summary: 'etcd members have inconsistent data.',
-      description: 'Members of cluster %(clusterName)s have inconsistent data{{ with $labels.member }} (CORRUPT alarm on {{ . }}){{ end }}.' % config,
+      description: 'Members of cluster %(clusterName)s have inconsistent data{{ with $labels.member }} (CORRUPT alarm or missing revisions on {{ . }}){{ end }}.' % config,
     },
   },
   {
