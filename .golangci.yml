@@ -81,8 +81,14 @@ linters:
           allow: [github.com/etcdops/etcdops/remediate, github.com/etcdops/etcdops/internal]
           deny:
             - {pkg: github.com/etcdops/etcdops, desc: remediate imports only internal packages}
+        server: # the exporter's server and its status report read the collectors
+          files: ["${config-path}/internal/{server,status}/**"]
+          list-mode: lax
+          allow: [github.com/etcdops/etcdops/collector, github.com/etcdops/etcdops/internal]
+          deny:
+            - {pkg: github.com/etcdops/etcdops, desc: the exporter imports only collector and internal packages}
         internal:
-          files: ["${config-path}/internal/**"]
+          files: ["${config-path}/internal/**", "!${config-path}/internal/{server,status}/**"]
           list-mode: lax
           allow: [github.com/etcdops/etcdops/internal]
           deny:

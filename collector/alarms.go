@@ -4,7 +4,6 @@ package collector
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/metric"
@@ -13,8 +12,8 @@ import (
 var alarmActive = gauge(
 	"alarm_active",
 	"Whether the alarm is active for the member. The alarm label is NOSPACE (etcd is rejecting writes) or "+
-		"CORRUPT (members have different data). Every member has a series for both, unless all endpoints are "+
-		"down.",
+		"CORRUPT (members have different data). Every member has a series for both, unless the alarms are "+
+		"unknown. The report of a member that is cut off from the others is ignored.",
 	"member_id", "member", "alarm",
 )
 
@@ -29,26 +28,22 @@ func alarmsCollector() Spec {
 }
 
 func updateAlarms(o *etcd.Observation, out *Output) error {
-	if !o.AnyUp() {
-		return nil
-	}
-
-	for _, m := range o.Members {
-		for _, alarmType := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
-			isActive := slices.Contains(o.Alarms, etcd.Alarm{MemberID: m.ID, Type: alarmType})
-			out.AddBool(alarmActive, isActive, etcd.FormatID(m.ID), m.Name, alarmType)
-		}
-	}
-
-	// Also export the alarms of removed members, because those alarms still block writes. Output.Add ignores
-	// the series that the loop above already added.
+	// The alarms of removed members are included, because they still block writes.
 	for _, alarm := range o.Alarms {
-		member, _ := o.Member(alarm.MemberID)
-		out.Add(alarmActive, 1, etcd.FormatID(alarm.MemberID), member.Name, alarm.Type)
+		out.Add(alarmActive, 1, etcd.FormatID(alarm.MemberID), o.MemberName(alarm.MemberID), alarm.Type)
 	}
 
 	if o.AlarmsErr != nil {
+		if o.HasLeader().Status != etcd.True { // other metrics show why no member knows the alarms
+			return nil
+		}
 		return fmt.Errorf("the alarms are unknown: %w", o.AlarmsErr)
+	}
+
+	// Output.Add ignores the series that have already been added as active.
+	for _, m := range o.Members {
+		out.Add(alarmActive, 0, etcd.FormatID(m.ID), m.Name, etcd.AlarmNoSpace)
+		out.Add(alarmActive, 0, etcd.FormatID(m.ID), m.Name, etcd.AlarmCorrupt)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ var (
 	endpointClockSkew = gauge(
 		"endpoint_clock_skew_seconds",
 		"Estimated difference between the member's clock and the exporter's clock, in seconds. It is positive "+
-			"if the member is ahead.",
+			"if the member is ahead. Absent if the client port serves only gRPC and metrics_urls has no entry for it.",
 		"url",
 	)
 	endpointClockSkewError = gauge(
@@ -37,7 +37,7 @@ func clockCollector() Spec {
 		EnabledByDefault: true,
 		Metrics:          []*metric.Definition{endpointClockSkew, endpointClockSkewError},
 		New: func(d Deps) UpdateFunc {
-			c := &clockTracker{deps: d, members: map[string]*memberClock{}}
+			c := &clockTracker{deps: d, members: map[string]*Clock{}}
 			return c.update
 		},
 	}
@@ -70,16 +70,19 @@ type ClockSkew struct {
 	MaxError time.Duration
 }
 
+// ErrPending means that a background job has no result yet.
+var ErrPending = errors.New("not finished yet")
+
 // clockTracker estimates the clock skew of every endpoint in a cluster.
 type clockTracker struct {
 	deps Deps
 
 	mu      sync.Mutex
-	members map[string]*memberClock // by URL
+	members map[string]*Clock // by URL
 }
 
-// memberClock samples one endpoint's clock in the background.
-type memberClock struct {
+// Clock samples one endpoint's clock in the background.
+type Clock struct {
 	job
 	url     string
 	cluster *etcd.Cluster
@@ -94,8 +97,8 @@ type memberClock struct {
 	err                 error // error from the latest sample
 }
 
-func newMemberClock(url string, d Deps) *memberClock {
-	m := &memberClock{url: url, cluster: d.Cluster, limit: d.Limits.ClockSamples, ready: make(chan struct{})}
+func newClock(url string, d Deps) *Clock {
+	m := &Clock{url: url, cluster: d.Cluster, limit: d.Limits.ClockSamples, ready: make(chan struct{})}
 	m.job = job{jobs: d.Jobs, log: d.Log, run: m.sample, idleTimeout: clockIdleTimeout}
 	return m
 }
@@ -105,7 +108,7 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 	defer c.mu.Unlock()
 
 	previous := c.members
-	c.members = map[string]*memberClock{}
+	c.members = map[string]*Clock{}
 	for _, e := range o.Endpoints {
 		if !e.Up() {
 			continue // drop the estimate because the member may come back with a different clock
@@ -113,11 +116,13 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 
 		m := previous[e.URL]
 		if m == nil {
-			m = newMemberClock(e.URL, c.deps)
+			m = newClock(e.URL, c.deps)
 		}
 		m.keepRunning()
 		c.members[e.URL] = m
 	}
+
+	out.Clocks = c.members
 
 	// Wait briefly for new endpoints so that even their first scrape can include an estimate.
 	var errs []error
@@ -128,7 +133,11 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 		case <-time.After(time.Until(deadline)):
 		}
 
-		if err := m.addEstimate(out); err != nil {
+		switch estimate, err := m.Estimate(); {
+		case err == nil:
+			out.Add(endpointClockSkew, estimate.Skew.Seconds(), url)
+			out.Add(endpointClockSkewError, estimate.MaxError.Seconds(), url)
+		case !errors.Is(err, ErrPending) && !errors.Is(err, etcd.ErrNoHTTP):
 			errs = append(errs, fmt.Errorf("%s: %w", url, err))
 		}
 	}
@@ -136,7 +145,7 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 }
 
 // sample reads the member's clock once and returns the delay until the next sample.
-func (m *memberClock) sample(ctx context.Context) time.Duration {
+func (m *Clock) sample(ctx context.Context) time.Duration {
 	client := m.cluster.Client(m.url)
 	if client == nil { // the endpoint has been removed
 		return clockInterval
@@ -180,7 +189,7 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 
 // nextDelay returns the delay until the next sample, which is timed to reduce the error as much as possible.
 // nextDelay also updates impreciseSamples. The caller must hold m.mu.
-func (m *memberClock) nextDelay() time.Duration {
+func (m *Clock) nextDelay() time.Duration {
 	now := time.Now()
 	if _, maxError, _ := m.estimator.Estimate(now); maxError <= clockTargetError {
 		m.impreciseSamples = 0
@@ -196,22 +205,21 @@ func (m *memberClock) nextDelay() time.Duration {
 	return time.Until(m.estimator.NextSampleTime(now.Add(interval)))
 }
 
-// addEstimate adds the current estimate to out. It returns an error if failed samples have left no usable
-// estimate.
-func (m *memberClock) addEstimate(out *Output) error {
+// Estimate returns the current estimate. The error is ErrPending before the first sample, and etcd.ErrNoHTTP
+// if the member's flags hide its clock. Any other error means that failed samples have left no usable estimate.
+func (m *Clock) Estimate() (ClockSkew, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	skew, maxError, ok := m.estimator.Estimate(time.Now())
 	failedWithoutEstimate := m.err != nil && !ok
-	if failedWithoutEstimate || m.consecutiveFailures >= clockMaxFailures {
-		return fmt.Errorf("read clock: %w", m.err)
-	}
 
-	if ok {
-		out.Clocks[m.url] = ClockSkew{Skew: skew, MaxError: maxError}
-		out.Add(endpointClockSkew, skew.Seconds(), m.url)
-		out.Add(endpointClockSkewError, maxError.Seconds(), m.url)
+	switch {
+	case failedWithoutEstimate || m.consecutiveFailures >= clockMaxFailures:
+		return ClockSkew{}, fmt.Errorf("read clock: %w", m.err)
+	case !ok:
+		return ClockSkew{}, ErrPending
+	default:
+		return ClockSkew{Skew: skew, MaxError: maxError}, nil
 	}
-	return nil
 }

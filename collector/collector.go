@@ -36,7 +36,7 @@ type Spec struct {
 	// ObserveOptions lists the optional parts of an observation that the collector reads.
 	ObserveOptions etcd.ObserveOption
 
-	// Expensive collectors run only on the ActiveExporter if every member has its own exporter. Their New
+	// Expensive collectors run only on the active exporter if every member has its own exporter. Their New
 	// function must not start a job, because every exporter calls New, even if it does not run the collector.
 	Expensive bool
 
@@ -76,11 +76,11 @@ type Deps struct {
 	// otherwise.
 	LocalEndpoint string
 
-	DataDirs         map[string]string // data directories on this host, by client URL
-	WALDirs          map[string]string // write-ahead log directories on this host, by client URL
-	CertificateFiles []config.CertificateFile
-	Keyspaces        []config.Keyspace
-	Backups          []*backup.Store
+	// OnResult, if set, receives the result of each scrape that ran all enabled collectors.
+	OnResult func(Result)
+
+	Keyspaces []config.Keyspace
+	Backups   []*backup.Store
 }
 
 // Limits restricts concurrent work across all clusters. A nil field means no limit.

@@ -94,156 +94,6 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestStatusHealthMembersAlarms(t *testing.T) {
-	tests := map[string]struct {
-		collector string
-		change    func(o *etcd.Observation) // applied to a healthy cluster of three voters
-		want      map[string]float64
-		wantErr   error
-	}{
-		"status": {
-			collector: "status",
-			want: map[string]float64{
-				`endpoint_up{url="https://m1:2379"}`:                       1,
-				`endpoint_is_leader{url="https://m1:2379"}`:                1,
-				`endpoint_is_leader{url="https://m2:2379"}`:                0,
-				`endpoint_db_quota_bytes{url="https://m1:2379"}`:           8000,
-				`endpoint_failure{reason="refused",url="https://m1:2379"}`: absent,
-
-				`endpoint_info{cluster_id="c",member="m1",member_id="1",storage_version="3.6.0",url="https://m1:2379",version="3.6.16"}`: 1,
-			},
-		},
-		"endpoint down": {
-			collector: "status",
-			change:    func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[0], etcd.ReasonRefused) },
-			want: map[string]float64{
-				`endpoint_up{url="https://m1:2379"}`:                       0,
-				`endpoint_failure{reason="refused",url="https://m1:2379"}`: 1,
-				`endpoint_db_size_bytes{url="https://m1:2379"}`:            absent,
-				`endpoint_up{url="https://m2:2379"}`:                       1,
-			},
-		},
-		"known issue": {
-			collector: "status",
-			change:    func(o *etcd.Observation) { o.Endpoints[0].Status.Version = "3.5.5" },
-			want:      map[string]float64{`endpoint_known_issue{issue="14685",severity="critical",url="https://m1:2379"}`: 1},
-		},
-		"unknown quota": {
-			collector: "status",
-			change:    func(o *etcd.Observation) { o.Endpoints[0].Quota = 0 },
-			want:      map[string]float64{`endpoint_db_quota_bytes{url="https://m1:2379"}`: absent},
-			wantErr:   errUnknownQuota,
-		},
-		"disabled quota": {
-			collector: "status",
-			change:    func(o *etcd.Observation) { o.Endpoints[0].Quota = -1 },
-			want:      map[string]float64{`endpoint_db_quota_bytes{url="https://m1:2379"}`: absent},
-		},
-		"health": {
-			collector: "health",
-			change: func(o *etcd.Observation) {
-				o.Endpoints[0].ReadErr = context.DeadlineExceeded
-				o.Endpoints[0].ReadTook = time.Second
-				o.Endpoints[1].ReadErr = etcd.ErrLearner
-				etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
-			},
-			want: map[string]float64{
-				`endpoint_healthy{check="linearizable_read",url="https://m1:2379"}`:                0,
-				`endpoint_check_duration_seconds{check="linearizable_read",url="https://m1:2379"}`: 1,
-				`endpoint_healthy{check="serializable_read",url="https://m1:2379"}`:                1,
-				`endpoint_healthy{check="linearizable_read",url="https://m2:2379"}`:                absent,
-				`endpoint_healthy{check="serializable_read",url="https://m3:2379"}`:                0,
-				`endpoint_check_duration_seconds{check="serializable_read",url="https://m3:2379"}`: absent,
-			},
-		},
-		"members": {
-			collector: "members",
-			want: map[string]float64{
-				`cluster_members{role="voter"}`:             3,
-				`cluster_members{role="learner"}`:           0,
-				"cluster_members_unstarted":                 0,
-				"cluster_voters_healthy":                    3,
-				"cluster_quorum_size":                       2,
-				"cluster_failure_tolerance":                 1,
-				"cluster_has_leader":                        1,
-				"cluster_has_quorum":                        1,
-				`cluster_views{of="membership"}`:            1,
-				`cluster_views{of="leader"}`:                1,
-				`cluster_views{of="cluster_id"}`:            1,
-				"cluster_endpoints_unlisted":                0,
-				"cluster_members_unmonitored":               0,
-				`member_healthy{member="m1",member_id="1"}`: 1,
-			},
-		},
-		"unstarted voter": {
-			collector: "members",
-			change: func(o *etcd.Observation) {
-				list := o.Endpoints[0].MemberList
-				list.Members = append(list.Members, etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}})
-			},
-			want: map[string]float64{
-				"cluster_quorum_size":                     3,
-				"cluster_failure_tolerance":               0,
-				"cluster_members_unstarted":               1,
-				"cluster_members_unmonitored":             0,
-				`member_healthy{member="",member_id="9"}`: 0,
-				`member_started{member="",member_id="9"}`: 0,
-			},
-		},
-		"one exporter per host": {
-			collector: "members",
-			change:    func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:1] },
-			want: map[string]float64{
-				"cluster_failure_tolerance":                 absent,
-				"cluster_has_quorum":                        1,
-				"cluster_quorum_size":                       2,
-				"cluster_members_unmonitored":               2,
-				`member_healthy{member="m1",member_id="1"}`: 1,
-				`member_healthy{member="m2",member_id="2"}`: absent,
-			},
-		},
-		"different leaders": {
-			collector: "members",
-			change:    func(o *etcd.Observation) { o.Endpoints[2].Status.Leader = 3 },
-			want: map[string]float64{
-				`cluster_views{of="leader"}`:     2,
-				`cluster_views{of="membership"}`: 1,
-			},
-		},
-		"alarms": {
-			collector: "alarms",
-			change: func(o *etcd.Observation) {
-				// Member 7 is not in the member list, as if it had been removed.
-				o.Alarms = []etcd.Alarm{{MemberID: 1, Type: "NOSPACE"}, {MemberID: 7, Type: "CORRUPT"}}
-			},
-			want: map[string]float64{
-				`alarm_active{alarm="NOSPACE",member="m1",member_id="1"}`: 1,
-				`alarm_active{alarm="CORRUPT",member="m1",member_id="1"}`: 0,
-				`alarm_active{alarm="CORRUPT",member="",member_id="7"}`:   1,
-			},
-		},
-	}
-
-	for name, test := range tests {
-		t.Run(name, func(t *testing.T) {
-			o := etcdtest.Cluster(3)
-			if test.change != nil {
-				test.change(o)
-			}
-			o.DeriveMembers(nil, nil)
-
-			spec := specNamed(test.collector)
-			update := spec.New(Deps{})
-			out := newOutput(o)
-			if err := update(o, out); !errors.Is(err, test.wantErr) {
-				t.Errorf("got error %v, want %v", err, test.wantErr)
-			}
-
-			checkSeries(t, gatherSeries(t, spec, out), test.want)
-		})
-	}
-}
-
 // TestHostileLabels verifies that no text in an endpoint's response can fail a scrape.
 func TestHostileLabels(t *testing.T) {
 	texts := []string{"", "\x00", "\xff", "\xed\xa0\x80", "line\nfeed", `quote"} 1`, strings.Repeat("\xf0", 1000)}
@@ -256,13 +106,13 @@ func TestHostileLabels(t *testing.T) {
 			etcd.Member{ID: 1, Name: text, PeerURLs: []string{text, text}},
 			etcd.Member{ID: 2, Name: text + "\xff"},
 		)
+		o.DeriveMembers(nil, nil)
 		o.Alarms = []etcd.Alarm{
 			{MemberID: 1, Type: text},
 			// These two types become identical once the invalid UTF-8 is replaced.
 			{MemberID: 8, Type: text + "\xff"},
 			{MemberID: 8, Type: text + "\xfe"},
 		}
-		o.DeriveMembers(nil, nil)
 
 		for _, name := range []string{"status", "health", "members", "alarms"} {
 			spec := specNamed(name)
@@ -359,40 +209,6 @@ func TestDefaultCollectors(t *testing.T) {
 	want := []string{"status", "health", "clock", "members", "alarms", "compaction", "tls", "keyspace", "backup"}
 	if !slices.Equal(enabled, want) {
 		t.Errorf("enabled by default: %v, want %v", enabled, want)
-	}
-}
-
-// TestCompareHashes verifies that hashes are compared only if they cover the same revision range.
-func TestCompareHashes(t *testing.T) {
-	same := etcd.KVHash{Hash: 7, CompactRevision: 20, HashRevision: 50}
-	restarted := etcd.KVHash{Hash: 8, CompactRevision: 50, HashRevision: 50}
-	different := etcd.KVHash{Hash: 8, CompactRevision: 20, HashRevision: 50}
-	tests := map[string]struct {
-		hashes []etcd.KVHash
-		want   string
-	}{
-		"all agree":                       {hashes: []etcd.KVHash{same, same, same}, want: "true"},
-		"one differs":                     {hashes: []etcd.KVHash{same, different, same}, want: "false"},
-		"one was restarted":               {hashes: []etcd.KVHash{same, restarted, same}, want: "unknown"},
-		"one did not respond":             {hashes: []etcd.KVHash{same, same}, want: "unknown"},
-		"two differ, one did not respond": {hashes: []etcd.KVHash{same, different}, want: "false"},
-	}
-
-	for name, test := range tests {
-		o := etcdtest.Cluster(3)
-		o.DeriveMembers(nil, nil)
-		byMember := map[uint64]etcd.KVHash{}
-		for i, hash := range test.hashes {
-			byMember[uint64(i+1)] = hash // member IDs start at 1
-		}
-
-		got := "unknown"
-		if consistent, known := compareHashes(o.Voters(), byMember); known {
-			got = fmt.Sprint(consistent)
-		}
-		if got != test.want {
-			t.Errorf("%s: consistency is %s, want %s", name, got, test.want)
-		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/metric"
 )
@@ -16,7 +17,7 @@ import (
 var (
 	clusterHashConsistent = gauge(
 		"cluster_hash_consistent",
-		"Whether all voters returned the same keyspace hash for the same revision. Absent if the hashes "+
+		"Whether the responding voters returned the same keyspace hash for the same revision. Absent if the hashes "+
 			"cannot be compared.",
 	)
 	clusterHashRevision = gauge(
@@ -34,13 +35,13 @@ var (
 func hashCollector() Spec {
 	return Spec{
 		Name: "hash",
-		Help: "Data consistency between voters. At least 30s after a compaction, Maintenance.HashKV is called on " +
-			"one voter at a time. Requires etcd 3.5.5 or later, and the root role if authentication is enabled.",
+		Help: "Data consistency between voters. Every 10 minutes and 30s after a compaction, Maintenance.HashKV is " +
+			"called on one voter at a time. Requires the root role if authentication is enabled.",
 		Expensive:      true,
 		ObserveOptions: etcd.WithCompactRevision,
 		Metrics:        []*metric.Definition{clusterHashConsistent, clusterHashRevision, clusterHashTimestamp},
 		New: func(d Deps) UpdateFunc {
-			h := &hashChecker{cluster: d.Cluster}
+			h := &hashChecker{cluster: d.Cluster, lastAttempt: time.Now()}
 			h.job = job{jobs: d.Jobs, log: d.Log, run: h.check, idleTimeout: hashIdleTimeout}
 			return h.update
 		},
@@ -76,13 +77,12 @@ type hashChecker struct {
 	lastObservation *etcd.Observation
 	compactRevision int64
 	nextComparison  time.Time
+	lastAttempt     time.Time // when a comparison last ran to its end
 	result          *HashResult
 	err             error
 }
 
 func (h *hashChecker) update(o *etcd.Observation, out *Output) error {
-	h.keepRunning()
-
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -91,90 +91,115 @@ func (h *hashChecker) update(o *etcd.Observation, out *Output) error {
 		h.compactRevision = o.CompactRevision
 		h.nextComparison = o.At.Add(hashSettleTime)
 	}
+	h.keepRunning()
 
 	if r := h.result; r != nil {
-		out.Hash = r
 		out.AddBool(clusterHashConsistent, r.Consistent)
 		out.Add(clusterHashRevision, float64(r.Revision))
 		out.Add(clusterHashTimestamp, unixSeconds(r.Time))
 	}
-	return errors.Join(o.CompactErr, h.err)
+
+	out.Hash = h.result
+	if !o.AnyUp() { // not the collector's fault
+		return nil
+	}
+
+	out.HashErr = errors.Join(o.CompactErr, h.err)
+	if waited := time.Since(h.lastAttempt); waited > 2*hashInterval {
+		out.HashErr = fmt.Errorf("no comparison has finished for %s, because compactions keep interrupting it", display.Duration(waited))
+	}
+	return out.HashErr
 }
 
 // check compares the hashes if a comparison is due and returns the delay until the next check.
 func (h *hashChecker) check(ctx context.Context) time.Duration {
 	h.mu.Lock()
 	o := h.lastObservation
-	revision := h.compactRevision
-	isDue := revision != 0 && !time.Now().Before(h.nextComparison)
+	compactRevision := h.compactRevision
+	isDue := o.AnyUp() && !time.Now().Before(h.nextComparison)
 	h.mu.Unlock()
 	if !isDue {
 		return hashPollInterval
 	}
 
-	hashes, err := h.fetchHashes(ctx, o, revision)
+	// Members remember the hash that they computed during a compaction, which makes that revision cheap to
+	// compare. It is of no use before the first compaction, before etcd 3.5.5, or after a member has restarted.
+	result, err := h.compare(ctx, o, compactRevision)
+	if errors.Is(err, errIncomparable) || errors.Is(err, etcd.ErrCompacted) {
+		result, err = h.compare(ctx, o, commonRevision(o))
+	}
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	compactedAgain := h.compactRevision != revision
+	compactedAgain := h.compactRevision != compactRevision || errors.Is(err, etcd.ErrCompacted)
 	if ctx.Err() != nil || compactedAgain {
+		h.nextComparison = time.Now().Add(hashSettleTime)
 		return hashPollInterval
 	}
 
-	h.nextComparison = time.Now().Add(hashInterval)
-	h.err = err
-	h.result = nil
-	if consistent, known := compareHashes(o.Voters(), hashes); known {
-		h.result = &HashResult{Consistent: consistent, Revision: revision, Time: time.Now()}
-	}
+	h.lastAttempt = time.Now()
+	h.nextComparison = h.lastAttempt.Add(hashInterval)
+	h.result, h.err = result, err
 	return hashPollInterval
 }
 
-// fetchHashes asks one voter at a time for its hash at the given revision. The result is keyed by member ID.
-func (h *hashChecker) fetchHashes(
-	ctx context.Context, o *etcd.Observation, revision int64,
-) (map[uint64]etcd.KVHash, error) {
-	hashes := map[uint64]etcd.KVHash{}
-	var errs []error
+// commonRevision returns the newest revision that every responding member has.
+func commonRevision(o *etcd.Observation) int64 {
+	revision := o.Revision()
+	for _, m := range o.MembersForReads() {
+		revision = min(revision, m.Status.Revision)
+	}
+	return revision
+}
 
-	for _, e := range backgroundEndpoints(o) {
-		client := h.cluster.Client(e.URL)
-		if e.Status.Learner || client == nil {
+var errIncomparable = errors.New("the voters' hashes cover different revisions")
+
+// compare asks one responding voter at a time for its hash at the given revision. It returns a result, an error, or
+// neither if the other voters are down, which other metrics report.
+func (h *hashChecker) compare(ctx context.Context, o *etcd.Observation, revision int64) (*HashResult, error) {
+	if revision == 0 {
+		return nil, errIncomparable
+	}
+
+	var hashes []etcd.KVHash
+	var errs []error
+	for _, m := range o.MembersForReads() {
+		client := h.cluster.Client(m.URL)
+		if m.Learner || client == nil {
 			continue
 		}
 
-		hash, err := client.HashKV(ctx, revision)
-		if err == nil && hash.ClusterID == o.ClusterID {
-			hashes[hash.MemberID] = hash
-		}
-
-		if isUnexpectedHashError(err) {
-			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
+		if hash, err := client.HashKV(ctx, revision); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", m.URL, err))
+		} else if hash.MemberID == m.ID { // a load balancer may have chosen another member
+			hashes = append(hashes, hash)
 		}
 	}
-	return hashes, errors.Join(errs...)
-}
 
-// isUnexpectedHashError reports whether a HashKV error should fail the collector.
-func isUnexpectedHashError(err error) bool {
-	// ErrCompacted is expected after another compaction. Versions before etcd 3.5.5 cannot hash the
-	// compacted revision, so they always return this error.
-	if errors.Is(err, etcd.ErrCompacted) {
-		return false
+	consistent, allComparable := compareHashes(hashes)
+	hasEnoughHashes := len(hashes) >= min(len(o.Voters()), 2)
+	_, seesAllVoters := o.FailureTolerance()
+
+	switch {
+	case !consistent:
+		return &HashResult{Consistent: false, Revision: revision, Time: time.Now()}, nil
+	case len(errs) > 0:
+		return nil, errors.Join(errs...)
+	case !allComparable:
+		return nil, errIncomparable
+	case hasEnoughHashes && len(o.Members) > 0:
+		return &HashResult{Consistent: true, Revision: revision, Time: time.Now()}, nil
+	case !seesAllVoters:
+		return nil, errors.New("cannot compare the hashes without endpoints for the other voters: enable discovery")
+	default:
+		return nil, nil
 	}
-
-	// A member that does not respond is already reported by endpoint_up.
-	etcdErr, ok := errors.AsType[*etcd.Error](err)
-	return ok && etcdErr.FromServer
 }
 
-// compareHashes reports whether all voters have the same hash. Hashes are comparable only if they cover the
+// compareHashes reports whether all comparable hashes are equal. Hashes are comparable only if they cover the
 // same revision range, and a member reports a different range after a restart.
-//
-// known is true if two comparable hashes differ, or if there are at least two voters and all of them
-// returned comparable hashes.
-func compareHashes(voters []etcd.MemberState, hashes map[uint64]etcd.KVHash) (consistent, known bool) {
+func compareHashes(hashes []etcd.KVHash) (consistent, allComparable bool) {
 	type revisionRange struct {
 		from int64
 		to   int64
@@ -188,13 +213,5 @@ func compareHashes(voters []etcd.MemberState, hashes map[uint64]etcd.KVHash) (co
 		}
 		byRange[revisions] = h.Hash
 	}
-
-	for _, m := range voters {
-		if _, responded := hashes[m.ID]; !responded {
-			return false, false
-		}
-	}
-
-	allComparable := len(byRange) == 1
-	return true, len(voters) > 1 && allComparable
+	return true, len(byRange) <= 1
 }

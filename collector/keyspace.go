@@ -132,6 +132,10 @@ func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 	for _, k := range s.keyspaces {
 		errs = append(errs, k.update(o, out))
 	}
+
+	if !o.AnyUp() { // not the collector's fault
+		return nil
+	}
 	return errors.Join(errs...)
 }
 
@@ -277,7 +281,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	var requestTime time.Duration
 	var errs []error
 
-	for _, e := range backgroundEndpoints(o) {
+	for _, e := range o.MembersForReads() {
 		client := k.cluster.Client(e.URL)
 		if client == nil {
 			continue

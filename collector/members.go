@@ -16,8 +16,8 @@ import (
 var (
 	clusterMembers = gauge(
 		"cluster_members",
-		"Number of members in the member list. The role label is voter or learner. Until a member list has "+
-			"been received, the configured endpoints count as voters.",
+		"Number of members in the member list. The role label is voter or learner. Absent until a member "+
+			"list has been received.",
 		"role",
 	)
 	clusterMembersUnstarted = gauge(
@@ -38,14 +38,22 @@ var (
 	)
 	memberHealthy = gauge(
 		"member_healthy",
-		"Whether the voter completed a linearizable read. The value is 0 if the voter has never started. "+
-			"Otherwise, the series is absent if the exporter has no endpoint for the voter or cannot connect "+
-			"because of a TLS, authentication, or DNS error.",
+		"Whether the voter completed a linearizable read and lacks no revisions. The value is 0 if the voter has never "+
+			"started. Absent if the exporter has no endpoint for the voter, cannot connect or log in, or fails to reach "+
+			"more voters than the cluster's quorum allows to be down.",
+		"member_id", "member",
+	)
+	memberMissingRevisions = gauge(
+		"member_missing_revisions",
+		"Lower bound for how many revisions fewer than another member the member has after applying the same raft "+
+			"entries. A value above 0 means that the members have different data. Lag does not count. Absent unless "+
+			"this member and at least one other are responding.",
 		"member_id", "member",
 	)
 	clusterVotersHealthy = gauge(
 		"cluster_voters_healthy",
-		"Number of voters that responded to a linearizable read.",
+		"Number of voters that are known to be healthy. Absent if the number is below the quorum size although "+
+			"quorum is not known to be lost.",
 	)
 	clusterQuorumSize = gauge(
 		"cluster_quorum_size",
@@ -54,8 +62,8 @@ var (
 	)
 	clusterHasQuorum = gauge(
 		"cluster_has_quorum",
-		"Whether the cluster has a quorum, based on linearizable reads. Absent if no read succeeded but too few "+
-			"voters are known to be unhealthy to rule out a quorum.",
+		"Whether the cluster has a quorum, based on linearizable reads. Absent if no read proved a quorum but "+
+			"too few voters are known to be unhealthy to rule one out, or no member list has been received.",
 	)
 	clusterFailureTolerance = gauge(
 		"cluster_failure_tolerance",
@@ -64,8 +72,7 @@ var (
 	)
 	clusterHasLeader = gauge(
 		"cluster_has_leader",
-		"Whether at least one responding voter reports a leader. The value is 0 if no voter is responding, but "+
-			"the series is absent if every endpoint has the failure reason tls, auth, dns, or not_etcd.",
+		"Whether the cluster has a leader. Absent if no voter reports a leader but quorum is not known to be lost.",
 	)
 	clusterViews = gauge(
 		"cluster_views",
@@ -100,6 +107,7 @@ func membersCollector() Spec {
 			memberInfo,
 			memberStarted,
 			memberHealthy,
+			memberMissingRevisions,
 			clusterVotersHealthy,
 			clusterQuorumSize,
 			clusterHasQuorum,
@@ -119,7 +127,6 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 		addMembers(o, out)
 		addUnlistedEndpoints(o, out)
 	}
-	addVoterCounts(o, out)
 	addQuorum(o, out)
 	addViews(o, out)
 
@@ -133,9 +140,10 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// addMembers adds each member's series, along with the number of learners, unstarted members, and
-// unmonitored members.
+// addMembers adds each member's series, along with the quorum size and the number of members of each kind.
 func addMembers(o *etcd.Observation, out *Output) {
+	canCompare := len(o.ReachableMembers()) > 1
+
 	var learners, unstarted, unmonitored int
 	for _, m := range o.Members {
 		id := etcd.FormatID(m.ID)
@@ -151,6 +159,9 @@ func addMembers(o *etcd.Observation, out *Output) {
 			unmonitored++
 		}
 
+		if m.Up() && canCompare {
+			out.Add(memberMissingRevisions, float64(m.MissingRevisions), id, m.Name)
+		}
 		if m.Learner {
 			learners++
 		} else {
@@ -158,7 +169,10 @@ func addMembers(o *etcd.Observation, out *Output) {
 		}
 	}
 
+	voters := len(o.Members) - learners
+	out.Add(clusterMembers, float64(voters), "voter")
 	out.Add(clusterMembers, float64(learners), "learner")
+	out.Add(clusterQuorumSize, float64(etcd.QuorumSize(voters)))
 	out.Add(clusterMembersUnstarted, float64(unstarted))
 	out.Add(clusterMembersUnmonitored, float64(unmonitored))
 }
@@ -173,36 +187,18 @@ func addUnlistedEndpoints(o *etcd.Observation, out *Output) {
 	out.Add(clusterEndpointsUnlisted, float64(unlisted))
 }
 
-// addVoterCounts adds the number of voters, the number of healthy voters, and the quorum size.
-func addVoterCounts(o *etcd.Observation, out *Output) {
-	voters := o.VoterHealth()
-	healthy := 0
-	anyHealthKnown := false
-	for _, health := range voters {
-		if health.Status != etcd.Unknown {
-			anyHealthKnown = true
-		}
-		if health.Status == etcd.True {
-			healthy++
-		}
-	}
-
-	if anyHealthKnown {
-		out.Add(clusterVotersHealthy, float64(healthy))
-	}
-	// Without a member list, the endpoints count as voters, provided that at least one endpoint's health is
-	// known.
-	if anyHealthKnown || len(o.Members) > 0 {
-		out.Add(clusterMembers, float64(len(voters)), "voter")
-		out.Add(clusterQuorumSize, float64(etcd.QuorumSize(len(voters))))
-	}
-}
-
 func addQuorum(o *etcd.Observation, out *Output) {
-	out.AddCondition(clusterHasQuorum, o.HasQuorum())
+	quorum := o.HasQuorum()
+	out.AddCondition(clusterHasQuorum, quorum)
 	out.AddCondition(clusterHasLeader, o.HasLeader())
-	if tolerance, whyUnknown := o.FailureTolerance(); whyUnknown == "" {
+	if tolerance, ok := o.FailureTolerance(); ok {
 		out.Add(clusterFailureTolerance, float64(tolerance))
+	}
+
+	// A count that leaves out voters that cannot be checked must not look like a lost quorum.
+	healthy := len(o.HealthyVoters())
+	if healthy >= etcd.QuorumSize(len(o.Voters())) || quorum.Status == etcd.False {
+		out.Add(clusterVotersHealthy, float64(healthy))
 	}
 }
 

@@ -14,37 +14,26 @@ import (
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// Results holds a scrape's findings in the form that the status page needs.
-type Results struct {
+// Result is what one scrape has found: its observation, and the background jobs whose results it exported.
+// Those jobs may have newer results by now.
+type Result struct {
 	*etcd.Observation
-	Clocks          map[string]ClockSkew // by endpoint
-	Disks           map[string][]Disk    // by endpoint
-	Certificates    []Certificate        // sorted by expiration date
-	SlowReads       map[string]SlowReads // by endpoint
-	Hash            *HashResult          // nil unless the last hash comparison was conclusive
-	ActiveExporter  *ActiveExporter      // nil unless every member has its own exporter
-	Keyspaces       []*Keyspace
-	Backups         []*backup.Store
-	CollectorErrors map[string]error // by collector name
+	Clocks    map[string]*Clock // by endpoint
+	Keyspaces []*Keyspace
+	Backups   []*backup.Store
+	Hash      *HashResult // nil unless the last hash comparison was conclusive
+	HashErr   error
 }
 
 // Output collects one scrape's samples and results.
 type Output struct {
-	Results
+	Result
 	samples samples
 	seen    map[string]bool // series that already have a sample
 }
 
 func newOutput(o *etcd.Observation) *Output {
-	return &Output{
-		Results: Results{
-			Observation:     o,
-			Clocks:          map[string]ClockSkew{},
-			Disks:           map[string][]Disk{},
-			CollectorErrors: map[string]error{},
-		},
-		seen: map[string]bool{},
-	}
+	return &Output{Result: Result{Observation: o}, seen: map[string]bool{}}
 }
 
 // Add adds a sample. The label values must be in the same order as m.Labels.

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
@@ -25,8 +24,8 @@ import (
 var (
 	collectorSuccess = gauge(
 		"exporter_collector_success",
-		"Whether the collector succeeded. An endpoint that is down is not itself a failure, but some collectors "+
-			"fail if all endpoints are down. A value of 0 for collector=\"etcd\" means that the cluster was not "+
+		"Whether the collector succeeded. An endpoint that is down is not a failure. "+
+			"A value of 0 for collector=\"etcd\" means that the cluster was not "+
 			"scraped because the exporter is overloaded or still connecting.",
 		"collector",
 	)
@@ -73,14 +72,14 @@ type Scraper struct {
 
 	slots    *semaphore.Weighted
 	inFlight singleflight.Group
-	last     atomic.Pointer[Results]
+	onResult func(Result) // see Deps.OnResult
 
 	connecting *limit.Limiter
 	started    chan struct{} // closed when the scraper may connect; nil if there is no limit
 
 	mu         sync.Mutex
 	failing    map[string]bool // by collector name
-	lastActive ActiveExporter
+	lastActive activeExporter
 }
 
 type enabledCollector struct {
@@ -94,6 +93,7 @@ func NewScraper(names []string, deps Deps) *Scraper {
 	s := &Scraper{
 		cluster:       deps.Cluster,
 		log:           deps.Log,
+		onResult:      deps.OnResult,
 		localEndpoint: deps.LocalEndpoint,
 		slots:         semaphore.NewWeighted(maxScrapes),
 		connecting:    deps.Limits.Connecting,
@@ -129,11 +129,7 @@ func (s *Scraper) Names() []string {
 	return names
 }
 
-// Last returns the results of the latest unfiltered scrape that observed the cluster, or nil if there was none.
-func (s *Scraper) Last() *Results { return s.last.Load() }
-
-// Start runs the first scrape, which opens the connections, starts counting keys, and populates the status
-// page.
+// Start runs the first scrape, which opens the connections and starts the background jobs.
 //
 // If Limits.Connecting is set, Start first waits for a slot. Other scrapes send no requests until that
 // wait is over, so Start must then be called exactly once.
@@ -147,7 +143,7 @@ func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
 	if s.started != nil {
 		close(s.started)
 	}
-	_, _ = s.sharedScrape(ctx, nil, timeout) // the results are available from Last
+	_, _ = s.sharedScrape(ctx, nil, timeout) // the result goes to onResult
 }
 
 // awaitStart waits until the scraper may connect. It returns false if the timeout expires first.
@@ -238,7 +234,11 @@ func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 	}
 	s.logStateChange(requestsCollector, nil)
 
-	return s.runCollectors(o, only)
+	out := s.runCollectors(o, only)
+	if isUnfiltered := len(only) == 0; isUnfiltered && s.onResult != nil {
+		s.onResult(out.Result)
+	}
+	return out.samples
 }
 
 func isSelected(name string, only []string) bool {
@@ -250,21 +250,19 @@ func failedScrapeSamples() samples {
 	return samples{collectorSuccess.Sample(0, requestsCollector)}
 }
 
-// Collect converts an existing observation to metrics. It runs the collectors named in only, or all enabled
-// collectors if only is empty.
-func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFamily, error) {
-	return s.runCollectors(o, only).gather()
-}
+// Collect runs all enabled collectors on an existing observation, which starts their background jobs.
+func (s *Scraper) Collect(o *etcd.Observation) Result { return s.runCollectors(o, nil).Result }
 
-func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
+func (s *Scraper) runCollectors(o *etcd.Observation, only []string) *Output {
 	out := newOutput(o)
+	var active activeExporter
 	if s.localEndpoint != "" {
-		out.ActiveExporter = new(selectActiveExporter(o, s.localEndpoint))
-		s.logActiveExporter(*out.ActiveExporter)
+		active = selectActiveExporter(o, s.localEndpoint)
+		s.logActiveExporter(active)
 	}
 
 	for _, c := range s.enabled {
-		if c.standby != nil && !out.ActiveExporter.IsSelf {
+		if c.standby != nil && !active.isSelf {
 			c.standby.deactivate()
 			continue
 		}
@@ -278,13 +276,11 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 		out.Add(rpcErrors, float64(count), call.Method, call.Code)
 	}
 
-	// A filtered scrape reports success only for the collectors that it selected, and its partial results
-	// must not replace those on the status page.
+	// A filtered scrape reports success only for the collectors that it selected.
 	if isUnfiltered := len(only) == 0; isUnfiltered {
 		out.AddBool(collectorSuccess, true, requestsCollector)
-		s.last.Store(new(out.Results)) // store a copy because a pointer into out would keep the samples alive
 	}
-	return out.samples
+	return out
 }
 
 // runCollector runs one collector and records its duration and success.
@@ -296,9 +292,6 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 
 	start := time.Now()
 	err := recoverPanic(func() error { return update(o, out) })
-	if err != nil {
-		out.CollectorErrors[c.Name] = err
-	}
 	s.logStateChange(c.Name, err)
 
 	out.AddBool(collectorSuccess, err == nil, c.Name)
@@ -317,12 +310,12 @@ func recoverPanic(f func() error) (err error) {
 }
 
 // logActiveExporter logs a message when the active exporter changes.
-func (s *Scraper) logActiveExporter(active ActiveExporter) {
+func (s *Scraper) logActiveExporter(active activeExporter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if active != s.lastActive && active.Member != "" {
-		s.log.Info("selected the member whose exporter counts the keys", "member", active.Member, "is_this_exporter", active.IsSelf)
+	if active != s.lastActive && active.member != "" {
+		s.log.Info("selected the member whose exporter counts the keys", "member", active.member, "is_this_exporter", active.isSelf)
 	}
 	s.lastActive = active
 }

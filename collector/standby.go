@@ -10,17 +10,17 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// ActiveExporter identifies the exporter that runs the expensive collectors when every member has its own
+// activeExporter identifies the exporter that runs the expensive collectors when every member has its own
 // exporter. The other exporters are on standby.
-type ActiveExporter struct {
-	Member string // name of the active exporter's member; empty if no voter is responding
-	IsSelf bool   // whether this process is the active exporter
+type activeExporter struct {
+	member string // name of the active exporter's member; empty if no voter is responding
+	isSelf bool   // whether this process is the active exporter
 }
 
 // selectActiveExporter finds the responding voter with the lowest ID and selects that voter's exporter.
 // Exporters that see the same members make the same choice, so no write or quorum is needed. localURL is the
 // endpoint of this exporter's member.
-func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
+func selectActiveExporter(o *etcd.Observation, localURL string) activeExporter {
 	for _, m := range o.Voters() {
 		// Do not fail over if the member is merely busy, because another exporter would have to count
 		// all keys from scratch.
@@ -33,9 +33,9 @@ func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 		isLocal := m.URL == localURL || slices.ContainsFunc(o.Endpoints, func(e etcd.EndpointState) bool {
 			return e.URL == localURL && e.Up() && e.Status.MemberID == m.ID
 		})
-		return ActiveExporter{Member: m.DisplayName(), IsSelf: isLocal}
+		return activeExporter{member: m.DisplayName(), isSelf: isLocal}
 	}
-	return ActiveExporter{}
+	return activeExporter{}
 }
 
 // standbyCollector runs an expensive collector only while this process is the active exporter.

@@ -4,7 +4,7 @@ package collector
 
 import (
 	"errors"
-	"fmt"
+	"slices"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/metric"
@@ -78,7 +78,7 @@ var (
 	endpointFailure = gauge(
 		"endpoint_failure",
 		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
-			"defragmenting, tls, auth, dns, not_etcd (an etcd emulator such as kine), or other.",
+			"defragmenting, tls, auth, dns, not_etcd (a metrics port, another service, or an emulator such as kine), or other.",
 		"url", "reason",
 	)
 	endpointKnownIssue = gauge(
@@ -123,6 +123,7 @@ func statusCollector() Spec {
 		Name:             "status",
 		Help:             "Status of each endpoint, from Maintenance.Status.",
 		EnabledByDefault: true,
+		ObserveOptions:   etcd.WithDisks,
 		Metrics: []*metric.Definition{
 			endpointUp,
 			endpointInfo,
@@ -144,41 +145,54 @@ func statusCollector() Spec {
 			endpointWALDiskFreeBytes,
 			endpointWALDiskSizeBytes,
 		},
-		New: func(d Deps) UpdateFunc {
-			return func(o *etcd.Observation, out *Output) error { return updateStatus(o, out, d) }
-		},
+		New: func(Deps) UpdateFunc { return updateStatus },
 	}
 }
 
-func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
+func updateStatus(o *etcd.Observation, out *Output) error {
 	var errs []error
 	for _, e := range o.Endpoints {
-		// Read the disks even while the member is down, because a full disk may be the cause. Ignore errors
+		// Export the disks even while the member is down, because a full disk may be the cause. Ignore errors
 		// in that case, since the directories may not exist.
-		if err := addDisks(out, e.URL, d.DataDirs[e.URL], d.WALDirs[e.URL]); err != nil && e.Up() {
-			errs = append(errs, err)
-		}
-
+		addDisks(out, e.URL, e.Disks)
 		out.AddBool(endpointUp, e.Up(), e.URL)
 		if !e.Up() {
 			out.Add(endpointFailure, 1, e.URL, string(e.FailureReason))
 			continue
 		}
+		errs = append(errs, e.DisksErr)
 
-		member, _ := o.Member(e.Status.MemberID) // without a member list, the name is empty
-		addStatus(out, e.URL, member.Name, e.Status)
-
-		// A negative value means that the quota is disabled, which is not an error.
+		addStatus(out, e.URL, o.MemberName(e.Status.MemberID), e.Status)
 		if e.Quota > 0 {
 			out.Add(endpointDBQuotaBytes, float64(e.Quota), e.URL)
-		} else if e.Quota == 0 {
-			errs = append(errs, fmt.Errorf("%s: %w", e.URL, errUnknownQuota))
 		}
+	}
+
+	// One member's quota is enough to warn about a filling database. k3s and RKE2 reveal only the local member's.
+	knowsQuota := slices.ContainsFunc(o.Endpoints, func(e etcd.EndpointState) bool { return e.Quota != 0 })
+	if o.AnyUp() && !knowsQuota {
+		errs = append(errs, errUnknownQuota)
 	}
 	return errors.Join(errs...)
 }
 
 var errUnknownQuota = errors.New("cannot read the quota from /metrics: if etcd serves its metrics on a separate URL, set metrics_urls")
+
+func addDisks(out *Output, url string, disks []etcd.Disk) {
+	for _, d := range disks {
+		if d.WAL {
+			out.Add(endpointWALDiskFreeBytes, float64(d.FreeBytes), url)
+			out.Add(endpointWALDiskSizeBytes, float64(d.TotalBytes), url)
+		} else {
+			out.Add(endpointDiskFreeBytes, float64(d.FreeBytes), url)
+			out.Add(endpointDiskSizeBytes, float64(d.TotalBytes), url)
+		}
+
+		if d.TotalInodes > 0 {
+			out.Add(endpointDiskFreeInodes, float64(d.FreeInodes), url, d.Name())
+		}
+	}
+}
 
 // addStatus adds the metrics from one Maintenance.Status response.
 func addStatus(out *Output, url, memberName string, s etcd.Status) {

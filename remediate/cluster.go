@@ -174,8 +174,8 @@ func (c *Cluster) CheckStable(required time.Duration) error {
 
 // Elected returns the name of the replica that has won the election, or "" if no replica holds a lease.
 func (c *Cluster) Elected(ctx context.Context, o *etcd.Observation) (string, error) {
-	m, ok := o.MemberForReads()
-	if !ok {
+	m, _ := o.MemberForReads()
+	if len(o.HealthyVoters()) == 0 {
 		return "", errNoReader
 	}
 
@@ -190,8 +190,8 @@ var errNoReader = errors.New("no voter can serve a linearizable read")
 
 // reader returns the member to use for reading keys, and its client.
 func (r *run) reader() (etcd.MemberState, *etcd.Client, error) {
-	m, ok := r.observation.MemberForReads()
-	if !ok {
+	m, _ := r.observation.MemberForReads()
+	if len(r.observation.HealthyVoters()) == 0 {
 		return m, nil, errNoReader
 	}
 

@@ -3,9 +3,10 @@
 package remediate
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 // Command describes how to start etcd_remediator for a cluster, so that a suggested command works when it is
@@ -54,17 +55,5 @@ func (r *run) suggestEtcdctl(url string, args ...string) string {
 	return formatCommand(words...)
 }
 
-// plainWord matches text that needs no quoting in a shell.
-var plainWord = regexp.MustCompile(`^[\w./:=,@-]+$`)
-
-// formatCommand quotes the words for a shell where necessary and returns them in backquotes.
-func formatCommand(words ...string) string {
-	var quoted []string
-	for _, word := range words {
-		if !plainWord.MatchString(word) {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		quoted = append(quoted, word)
-	}
-	return "`" + strings.Join(quoted, " ") + "`"
-}
+// formatCommand returns a shell command in backquotes.
+func formatCommand(words ...string) string { return "`" + display.Command(words...) + "`" }

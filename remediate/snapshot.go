@@ -71,7 +71,7 @@ func (s *snapshot) plan(ctx context.Context) error {
 			store.Name, s.cluster.Config.Name, store.Pattern)
 	}
 
-	m := s.source()
+	m, _ := s.observation.MemberForReads()
 	s.allow(fmt.Sprintf("write a snapshot of %s to %s and verify it", m.DisplayName(), s.directory()))
 
 	if err := checkPermission(ctx, s.run, nil); err != nil {
@@ -102,17 +102,6 @@ func (s *snapshot) store() config.Backup {
 
 func (s *snapshot) fileName() string {
 	return s.cluster.Config.Name + "-" + time.Now().UTC().Format(timeLayout) + ".db"
-}
-
-// source returns a healthy voter if there is one, and otherwise the voter with the newest data.
-func (s *snapshot) source() etcd.MemberState {
-	m, healthy := s.observation.MemberForReads()
-	for _, voter := range s.observation.Voters() {
-		if !healthy && voter.Status.RaftAppliedIndex > m.Status.RaftAppliedIndex {
-			m = voter
-		}
-	}
-	return m
 }
 
 // noSourceError explains why no member can provide a snapshot.
@@ -166,7 +155,8 @@ func (s *snapshot) take(ctx context.Context) error {
 	if len(s.survivors) > 0 {
 		return s.rescue(ctx, dir)
 	}
-	return s.write(ctx, dir, s.fileName(), s.source())
+	m, _ := s.observation.MemberForReads()
+	return s.write(ctx, dir, s.fileName(), m)
 }
 
 // openDirectory creates the directory if necessary and opens it.
@@ -208,7 +198,7 @@ func (s *snapshot) write(ctx context.Context, dir *os.Root, name string, m etcd.
 			return fmt.Errorf("take a snapshot of %s: %w", m.DisplayName(), err)
 		}
 
-		if s.observation.HasAlarm(etcd.AlarmCorrupt) {
+		if m.ReportsAlarm(etcd.AlarmCorrupt) {
 			s.warn("corrupt", "the CORRUPT alarm is raised, so this member may have the wrong data")
 		}
 		step.File = file

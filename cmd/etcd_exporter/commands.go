@@ -3,69 +3,80 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
+	"text/template"
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/internal/cli"
 )
 
-const (
-	serveCommand  = "serve"
-	statusCommand = "status"
-	reportCommand = "report"
-)
+// usage replaces kingpin's help, which lists every global flag for every command, and the commands last.
+const usage = `{{with .Context.SelectedCommand -}}
+usage: {{$.App.Name}} {{.Name}} [<flags>]{{range .Args}} {{.Name}}...{{end}}
+
+{{.Help | Wrap 0}}
+{{else -}}
+usage: {{.App.Name}} [<command>] [<flags>]
+
+{{.App.Help | Wrap 0}}
+Commands:
+{{range .App.Commands}}{{if ne .Name "help"}}  {{printf "%-20s" .Name}}{{summary .Help}}
+{{end}}{{end}}
+Run {{.App.Name}} <command> --help for a command's flags. These are the flags of serve.
+
+{{end -}}
+Flags:
+{{flagsOf .App .Context.SelectedCommand | FlagsToTwoColumns | FormatTwoColumns}}`
 
 // clusterLookupHelp is appended to the help text of the status, top, and report commands.
 const clusterLookupHelp = "\n\nThe cluster is taken from the first of these that is available: --config.file, " +
-	"the --etcd.* flags, the ETCDCTL_* environment variables, or the kubeadm, k3s, or RKE2 files on this host. " +
-	"Without a configuration file, the other members are discovered automatically. " +
-	"See etcd_exporter --help for these flags and for --backup.path."
-
-const statusHelp = "Show a cluster's members, sizes, alarms, certificates, largest key groups, and backups, " +
-	"and suggest a next step for each problem.\n\n" +
-	"The exit status is 0 for healthy, 1 for warning, 2 for critical, and 3 for unknown. " +
-	"Unknown means that no problem was found but a check could not run, or that the flags or configuration are invalid."
+	"the --etcd.* flags, the ETCDCTL_* environment variables, the kubeadm, k3s, or RKE2 files on this host " +
+	"(use sudo), or 127.0.0.1:2379. Without a configuration file, the other members are discovered automatically. " +
+	"To connect with TLS:\n\n" +
+	"  --etcd.endpoints=https://10.0.0.1:2379 --etcd.ca-file=ca.crt \\\n  --etcd.cert-file=client.crt --etcd.key-file=client.key"
 
 const clusterFlagHelp = "Name of the cluster. Required if --config.file lists more than one."
 
-// The status command's exit statuses follow the Monitoring Plugins convention, which Nagios and Icinga
-// expect.
-const (
-	exitHealthy  = 0
-	exitWarning  = 1
-	exitCritical = 2
-	exitUnknown  = 3
-)
-
 func (f *flags) addCommands() {
-	// By default, a command's help text also lists every global flag. Show only the command's own flags, and
-	// fall back to the global flags if the command has none or if no command is selected.
-	const shownFlags = "(or (and .Context.SelectedCommand .Context.SelectedCommand.Flags) .App.Flags)"
-	f.app.UsageTemplate(strings.ReplaceAll(kingpin.DefaultUsageTemplate, ".Context.Flags", shownFlags))
+	f.app.UsageTemplate(usage).UsageFuncs(template.FuncMap{
+		"flagsOf": flagsOf,
+		"summary": func(help string) string { return strings.SplitAfter(help, ".")[0] },
+	})
 
-	f.app.Command(serveCommand, "Serve metrics. This is the default command.").Default()
-
-	status := f.app.Command(statusCommand, statusHelp+clusterLookupHelp)
-	status.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
-	status.Flag("timeout", "How long to wait for results. Checks that take longer are shown as unknown.").
-		Default("15s").SetValue(cli.Duration("--timeout", &f.timeout))
-	addOutputFlag(status, &f.output)
-
-	f.addVerifyCommand()
+	f.app.Command("serve", "Serve metrics and a status page (the default).").Default()
+	f.addStatusCommand()
 	f.addTopCommand()
+	f.addReportCommand()
+	f.addVerifyCommand()
+	f.addInstallationCommand()
+}
 
-	report := f.app.Command(reportCommand,
-		"Print a JSON diagnostic report to attach to an issue. It contains no secrets or key names."+clusterLookupHelp)
-	report.Flag("cluster", "Name of the cluster. Required if --config.file lists more than 4. (default: all)").
-		PlaceHolder("NAME").StringVar(&f.cluster)
-	report.Flag("timeout", "How long to wait for results. Checks that take longer are reported as unknown.").
-		Default("30s").SetValue(cli.Duration("--timeout", &f.timeout))
+// flagsOf returns the flags that apply to a command, which may be nil.
+func flagsOf(app *kingpin.ApplicationModel, command *kingpin.CmdModel) []*kingpin.FlagModel {
+	if command == nil || command.Default {
+		return app.Flags
+	}
+
+	var prefixes []string
+	switch command.Name {
+	case statusCommand, reportCommand:
+		prefixes = []string{"etcd.", "backup.", "config.file"}
+	case topCommand:
+		prefixes = []string{"etcd.", "config.file"}
+	}
+
+	shown := slices.Clone(command.Flags)
+	for _, flag := range app.Flags {
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(flag.Name, prefix) }) {
+			shown = append(shown, flag)
+		}
+	}
+	return shown
 }
 
 func addOutputFlag(command *kingpin.CmdClause, output *string) {
@@ -75,8 +86,8 @@ func addOutputFlag(command *kingpin.CmdClause, output *string) {
 
 // target returns the cluster for the status, top, and report commands. Unlike serve, these commands have no
 // default endpoint, and they discover members by default.
-func (f *flags) target() app.Target {
-	t := app.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
+func (f *flags) target() cli.Target {
+	t := cli.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
 	if !f.isSet("etcd.endpoints") {
 		t.Flags.Endpoints = nil
 	}
@@ -99,33 +110,6 @@ func (f *flags) target() app.Target {
 		}
 	}
 	return t
-}
-
-func (f *flags) showStatus(ctx context.Context, options app.Options, stdout, stderr io.Writer) int {
-	level, err := app.Status(ctx, options, f.target(), f.timeout, f.output, stdout)
-	if err != nil {
-		printError(stderr, err)
-		return exitUnknown
-	}
-
-	switch level {
-	case app.OK:
-		return exitHealthy
-	case app.Warning:
-		return exitWarning
-	case app.Critical:
-		return exitCritical
-	default:
-		return exitUnknown
-	}
-}
-
-func (f *flags) printReport(ctx context.Context, options app.Options, stdout, stderr io.Writer) int {
-	if err := app.Report(ctx, options, f.target(), f.timeout, stdout); err != nil {
-		printError(stderr, err)
-		return 1
-	}
-	return 0
 }
 
 func printError(stderr io.Writer, err error) {

@@ -16,19 +16,17 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/installation"
+	"github.com/etcdops/etcdops/internal/server"
 	"github.com/etcdops/etcdops/internal/top"
 )
 
 const help = "A read-only Prometheus exporter for etcd clusters. It monitors database size, health, clock skew, " +
 	"membership, quorum, alarms, compaction, certificates, key counts, and the age and integrity of backups.\n\n" +
-	"To diagnose the etcd member on this host, run: sudo etcd_exporter status\n\n" +
-	"By default, the exporter monitors http://127.0.0.1:2379. On a kubeadm control plane node, use " +
-	"--etcd.kubeadm-manifest=/etc/kubernetes/manifests/etcd.yaml. To monitor several clusters, use --config.file."
+	"To diagnose the etcd member on this host, run: sudo etcd_exporter status"
 
 // flags holds etcd_exporter's command line.
 type flags struct {
@@ -39,7 +37,7 @@ type flags struct {
 	printedInfo bool             // whether --help or --version has been handled
 
 	// Global flags.
-	options         app.Options
+	options         server.Options
 	collectors      map[string]*bool
 	disableDefaults bool
 	backupPaths     []string
@@ -77,7 +75,6 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.addCollectorFlags()
 	f.addWebFlags()
 	f.addCommands()
-	f.addInstallationCommand()
 	return f
 }
 
@@ -94,6 +91,8 @@ func (f *flags) addClusterFlags() {
 	f.options.Cluster = config.Default[config.Cluster]()
 	cli.AddEtcdFlags(f.flag, &f.options.Cluster)
 	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
+	f.app.GetFlag("etcd.discover").Help("Also connect to the other members in the member list. " +
+		"(default: off for serve, on for the other commands)")
 
 	f.flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+
 		"The path is also the value of the store label. Can be repeated. (default: none)").
@@ -153,7 +152,7 @@ func (f *flags) addWebFlags() {
 }
 
 // parse parses and validates the command line.
-func (f *flags) parse(args []string) (app.Options, error) {
+func (f *flags) parse(args []string) (server.Options, error) {
 	o := &f.options
 	if err := f.checkMissingValues(args); err != nil {
 		return *o, err

@@ -80,10 +80,10 @@ func TestBadCommandLines(t *testing.T) {
 	}
 }
 
-// TestCommandHelp checks that the help for a command lists only that command's flags.
+// TestCommandHelp checks that the help for a command lists only the flags that apply to it.
 func TestCommandHelp(t *testing.T) {
 	ownFlags := map[string]string{
-		"status":          "--timeout",
+		"status":          "--etcd.endpoints",
 		"top":             "--prefix",
 		"verify-snapshot": "--output",
 		"serve":           "--web.listen-address",
@@ -99,6 +99,18 @@ func TestCommandHelp(t *testing.T) {
 		hasForeignFlags := command != "serve" && strings.Contains(listed, "--web.")
 		if !strings.Contains(listed, want) || hasForeignFlags {
 			t.Errorf("%s --help lists the wrong flags:%s", command, listed)
+		}
+	}
+}
+
+func TestHelpListsCommandsFirst(t *testing.T) {
+	var stdout bytes.Buffer
+	run([]string{"--help"}, &stdout, &bytes.Buffer{})
+
+	beforeFlags, _, _ := strings.Cut(stdout.String(), "Flags:")
+	for _, command := range []string{"serve", "status", "top", "report", "verify-snapshot", "check-installation"} {
+		if !strings.Contains(beforeFlags, "\n  "+command+" ") {
+			t.Errorf("%s is not listed before the flags:\n%s", command, beforeFlags)
 		}
 	}
 }

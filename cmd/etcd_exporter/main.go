@@ -14,7 +14,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
+	"github.com/etcdops/etcdops/internal/server"
 )
 
 func main() {
@@ -49,22 +49,22 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case flags.checkConfig:
 		return checkConfig(options, stdout, stderr)
 	case flags.command == statusCommand:
-		return flags.showStatus(ctx, options, stdout, stderr)
+		return flags.showStatus(ctx, stdout, stderr)
 	case flags.command == topCommand:
 		return flags.showTop(ctx, stdout, stderr)
 	case flags.command == reportCommand:
-		return flags.printReport(ctx, options, stdout, stderr)
+		return flags.printReport(ctx, stdout, stderr)
 	default:
 		return serve(ctx, options)
 	}
 }
 
 // serve runs the exporter until ctx is done. SIGHUP reloads the configuration.
-func serve(ctx context.Context, options app.Options) int {
+func serve(ctx context.Context, options server.Options) int {
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
 
-	if err := app.Run(ctx, options, reload); err != nil {
+	if err := server.Run(ctx, options, reload); err != nil {
 		options.Logger.Error("exiting", "err", err)
 		return 1
 	}
@@ -72,8 +72,8 @@ func serve(ctx context.Context, options app.Options) int {
 }
 
 // checkConfig implements --config.check.
-func checkConfig(options app.Options, stdout, stderr io.Writer) int {
-	validated, err := app.Check(options)
+func checkConfig(options server.Options, stdout, stderr io.Writer) int {
+	validated, err := server.Check(options)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return 1

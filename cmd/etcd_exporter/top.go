@@ -7,21 +7,21 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/internal/cli"
+	"github.com/etcdops/etcdops/internal/top"
 )
 
 const topCommand = "top"
 
 func (f *flags) addTopCommand() {
-	top := f.app.Command(topCommand,
-		"Show which keys are written most often, by resource, namespace, key, and event."+clusterLookupHelp)
-	top.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
-	top.Flag("for", "How long to watch. The watch stops early after receiving 1 GiB.").
+	c := f.app.Command(topCommand,
+		"Show which keys are written most often. The writes are counted by writer, resource, namespace, key, and event."+clusterLookupHelp)
+	c.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
+	c.Flag("for", "How long to watch. The watch stops early after receiving 1 GiB.").
 		Default("30s").SetValue(cli.Duration("--for", &f.top.Duration))
-	top.Flag("prefix", "Only watch keys with this prefix.").PlaceHolder("PREFIX").StringVar(&f.top.Prefix)
-	top.Flag("rows", "Number of rows per table.").Default("10").IntVar(&f.top.Rows)
-	addOutputFlag(top, &f.top.Output)
+	c.Flag("prefix", "Only watch keys with this prefix.").PlaceHolder("PREFIX").StringVar(&f.top.Prefix)
+	c.Flag("rows", "Number of rows per table.").Default("10").IntVar(&f.top.Rows)
+	addOutputFlag(c, &f.top.Output)
 }
 
 func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
@@ -30,7 +30,7 @@ func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
 		return 1
 	}
 
-	if err := app.Top(ctx, f.target(), f.top, stdout, stderr); err != nil {
+	if err := top.Run(ctx, f.target(), f.top, stdout, stderr); err != nil {
 		printError(stderr, err)
 		return 1
 	}

@@ -24,6 +24,20 @@ func Find(flags Cluster, getenv func(string) string) (c *Config, source string, 
 	return findUnder("/", flags, getenv)
 }
 
+// DefaultSource is the source that Find returns if nothing says where etcd is.
+const DefaultSource = "etcd's default address"
+
+// In these files, relative to the root directory, kubeadm, k3s, and RKE2 describe the local member.
+const (
+	kubeadmFile = "etc/kubernetes/manifests/etcd.yaml"
+	k3sFile     = "var/lib/rancher/k3s/server/db/etcd/config"
+	rke2File    = "var/lib/rancher/rke2/server/db/etcd/config"
+)
+
+// Searched describes where Find has looked before it falls back to DefaultSource.
+const Searched = "--etcd.endpoints and ETCDCTL_ENDPOINTS are not set, and none of these files exists: /" +
+	kubeadmFile + " (kubeadm), /" + k3sFile + " (k3s), /" + rke2File + " (RKE2)"
+
 // findUnder is like Find, but looks for the host's files under root.
 func findUnder(root string, flags Cluster, getenv func(string) string) (*Config, string, error) {
 	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagByField)}
@@ -168,7 +182,7 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 	}
 
 	c.Endpoints = []string{"127.0.0.1:2379"}
-	return "etcd's default address", nil
+	return DefaultSource, nil
 }
 
 // AppendEndpoints appends the comma-separated endpoints in text. Like etcdctl, it tolerates quotes, empty entries,
@@ -197,9 +211,9 @@ func (f *finder) readHost(root string) (source string, err error) {
 		file  string
 		apply func(file string) error
 	}{
-		{name: "kubeadm", file: "etc/kubernetes/manifests/etcd.yaml", apply: applyKubeadm},
-		{name: "k3s", file: "var/lib/rancher/k3s/server/db/etcd/config", apply: c.applyK3s},
-		{name: "RKE2", file: "var/lib/rancher/rke2/server/db/etcd/config", apply: c.applyK3s},
+		{name: "kubeadm", file: kubeadmFile, apply: applyKubeadm},
+		{name: "k3s", file: k3sFile, apply: c.applyK3s},
+		{name: "RKE2", file: rke2File, apply: c.applyK3s},
 	}
 
 	for _, distribution := range distributions {

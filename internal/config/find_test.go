@@ -11,12 +11,6 @@ import (
 	"testing"
 )
 
-const (
-	kubeadmFile = "etc/kubernetes/manifests/etcd.yaml"
-	k3sFile     = "var/lib/rancher/k3s/server/db/etcd/config"
-	rke2File    = "var/lib/rancher/rke2/server/db/etcd/config"
-)
-
 // chdirToFakeHost changes to a temporary directory that contains certificates and the given kubeadm, k3s, or
 // RKE2 files.
 func chdirToFakeHost(t *testing.T, files ...string) {

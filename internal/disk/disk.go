@@ -12,13 +12,20 @@ type Space struct {
 
 	FreeInodes  uint64
 	TotalInodes uint64 // 0 if the file system creates inodes as needed, as btrfs does
+
+	Device uint64 // identifies the file system
 }
 
 // Stat returns the capacity of the file system that contains path. It follows symbolic links.
-// Errors come directly from statfs(2) and do not include the path.
+// Errors come directly from stat(2) and statfs(2), and do not include the path.
 //
 //nolint:unconvert // the field types differ between operating systems
 func Stat(path string) (Space, error) {
+	var file unix.Stat_t
+	if err := unix.Stat(path, &file); err != nil {
+		return Space{}, err
+	}
+
 	var fs unix.Statfs_t
 	if err := unix.Statfs(path, &fs); err != nil {
 		return Space{}, err
@@ -29,5 +36,6 @@ func Stat(path string) (Space, error) {
 		TotalBytes:  uint64(fs.Blocks) * uint64(fs.Bsize),
 		FreeInodes:  uint64(fs.Ffree),
 		TotalInodes: uint64(fs.Files),
+		Device:      uint64(file.Dev),
 	}, nil
 }

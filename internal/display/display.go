@@ -4,6 +4,8 @@
 package display
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -67,3 +69,29 @@ func Duration(d time.Duration) string { return d.Round(time.Second).String() }
 
 // Time formats a time in UTC, such as "2026-01-02 15:04:05 UTC".
 func Time(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+
+// Ago formats t relative to now, such as "3 hours ago" or "2 days from now".
+func Ago(t, now time.Time) string { return humanize.RelTime(t, now, "ago", "from now") }
+
+// List joins the first n items and mentions how many more there are.
+func List(items []string, n int) string {
+	if len(items) <= n {
+		return strings.Join(items, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:n], ", "), len(items)-n)
+}
+
+// plainWord matches text that needs no quoting in a shell.
+var plainWord = regexp.MustCompile(`^[\w./:=,@-]+$`)
+
+// Command joins the words of a command, quoted where necessary so that it can be pasted into a shell.
+func Command(words ...string) string {
+	var quoted []string
+	for _, word := range words {
+		if !plainWord.MatchString(word) {
+			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+		quoted = append(quoted, word)
+	}
+	return strings.Join(quoted, " ")
+}

@@ -12,27 +12,48 @@ import (
 	"strings"
 )
 
-var errNoVoter = errors.New("no voting member is responding")
+var (
+	errNoVoter = errors.New("no voting member is responding")
+	errCutOff  = errors.New("the responding members have no leader, so their alarms may be out of date")
+)
 
 // alarmText matches an AlarmMember in protobuf's text format. The spacing varies by version (3.7 prints
 // two spaces) and by build, but the field order is fixed. The member ID is omitted if it is 0, as it is
 // when etcd cannot attribute corruption to a specific member.
 var alarmText = regexp.MustCompile(`^\s*(?:memberID:\s*"?(\d+)"?[\s,]+)?alarm:\s*"?(NOSPACE|CORRUPT)"?\s*$`)
 
-// statusAlarms collects the alarms from the Status responses of all endpoints. Unlike AlarmList, Status
-// does not write a raft entry. If err is not nil, alarms may be incomplete.
-func statusAlarms(o *Observation) (alarms []Alarm, err error) {
-	voterResponded := false
-	for i := range o.Endpoints {
-		e := &o.Endpoints[i]
-		if !e.Up() {
-			continue
-		}
+// HasAlarm reports whether an alarm of the given type is in effect for any member.
+func (o *Observation) HasAlarm(alarmType string) bool {
+	return slices.ContainsFunc(o.Alarms, func(a Alarm) bool { return a.Type == alarmType })
+}
 
-		if !e.Status.Learner {
-			voterResponded = true
-		}
+// NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm.
+func (o *Observation) NoSpace() bool { return o.HasAlarm(AlarmNoSpace) }
 
+// currentAlarms collects the alarms from the Status responses. Unlike AlarmList, Status does not write a raft
+// entry. If err is not nil, alarms may be incomplete.
+func (o *Observation) currentAlarms() (alarms []Alarm, err error) {
+	where := func(keep func(EndpointState) bool) []EndpointState {
+		return slices.DeleteFunc(o.ownEndpoints(), func(e EndpointState) bool { return !keep(e) })
+	}
+
+	// A member that is cut off keeps reporting an alarm that has been disarmed, so believe only the members
+	// that are most likely to be up to date.
+	sources := where(provesQuorum)
+	if len(sources) == 0 {
+		sources = where(reportsLeader)
+	}
+	if len(sources) == 0 {
+		sources = where(func(e EndpointState) bool { return !e.Status.Learner })
+		switch {
+		case len(sources) == 0:
+			return nil, errNoVoter
+		case o.HasQuorum().Status != False: // without a quorum, nobody can have disarmed an alarm
+			return nil, errCutOff
+		}
+	}
+
+	for _, e := range sources {
 		for _, text := range e.Status.Errors {
 			alarm, isAlarm := parseAlarm(text)
 			isExpected := isAlarm || strings.TrimSpace(text) == "" || text == "etcdserver: no leader"
@@ -44,11 +65,23 @@ func statusAlarms(o *Observation) (alarms []Alarm, err error) {
 			}
 		}
 	}
-
-	if !voterResponded {
-		err = errNoVoter
-	}
 	return alarms, err
+}
+
+// ReportsAlarm reports whether the member's own Status includes an alarm of the given type, which may be out of date.
+func (e *EndpointState) ReportsAlarm(alarmType string) bool {
+	return slices.ContainsFunc(e.Status.Errors, func(text string) bool {
+		alarm, _ := parseAlarm(text)
+		return alarm.Type == alarmType
+	})
+}
+
+// isCorrupt reports whether the member's Status includes a CORRUPT alarm for that same member.
+func (e *EndpointState) isCorrupt() bool {
+	return slices.ContainsFunc(e.Status.Errors, func(text string) bool {
+		alarm, _ := parseAlarm(text)
+		return alarm == Alarm{MemberID: e.Status.MemberID, Type: AlarmCorrupt}
+	})
 }
 
 // parseAlarm parses an element of Status.Errors. ok is false if the text does not describe an alarm.

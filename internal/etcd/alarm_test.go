@@ -34,19 +34,3 @@ func TestParseAlarm(t *testing.T) {
 		}
 	}
 }
-
-// Alarms are deduplicated across endpoints. "no leader" is ignored, but any other text is an error.
-func TestStatusAlarms(t *testing.T) {
-	o := &Observation{Endpoints: []EndpointState{{Endpoint: Endpoint{URL: "a"}}, {Endpoint: Endpoint{URL: "b"}}}}
-	o.Endpoints[0].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "etcdserver: no leader"}
-	o.Endpoints[1].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "memberID:1 alarm:CORRUPT "}
-
-	if alarms, err := statusAlarms(o); err != nil || len(alarms) != 2 {
-		t.Errorf("got %v, %v; want two alarms and no error", alarms, err)
-	}
-
-	o.Endpoints[1].Status.Errors[1] = "a new kind of error"
-	if alarms, err := statusAlarms(o); err == nil || len(alarms) != 1 {
-		t.Errorf("with an unknown status error: got %v, %v; want one alarm and an error", alarms, err)
-	}
-}

@@ -194,7 +194,7 @@ func (c *Client) Close() {
 // If member is not 0, the request must reach that member. Send then opens a dedicated connection and
 // verifies which member responds. It returns ErrOtherMember if every attempt reaches a different member.
 func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f requestFunc) error {
-	c.reloadSecrets()
+	c.reloadSecrets(ctx)
 
 	client := c.Client(endpoint)
 	if client == nil {

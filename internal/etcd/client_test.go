@@ -373,7 +373,7 @@ func TestBalancedClient(t *testing.T) {
 		return errForbidden
 	})
 
-	client := must(c.NewBalancedClient())(t)
+	client := must(c.NewBalancedClient(t.Context()))(t)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), longTimeout)
 	defer cancel()

@@ -4,7 +4,6 @@ package etcd
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 // Cluster holds a client for each endpoint of an etcd cluster, along with the state that carries over from
@@ -21,6 +21,7 @@ type Cluster struct {
 	cfg    config.Cluster
 	log    *slog.Logger
 	policy discoveryPolicy
+	files  disk.Guard
 
 	mu             sync.Mutex
 	secrets        *secrets // nil until the files have been read successfully
@@ -36,6 +37,8 @@ type Cluster struct {
 	lastFailure      map[string]Reason         // by endpoint URL; empty if the endpoint was up
 	wasStalled       map[string]bool           // EndpointState.Stalled, by endpoint URL
 	readFailed       map[string]bool           // up, but without a linearizable read, by endpoint URL
+	isLoadBalancer   map[string]bool           // different members have responded, by endpoint URL
+	missingRevisions map[uint64]int64          // confirmed by compareRevisions, by member ID
 	errorCounts      map[RPCErrorKey]uint64    // unexpected failures since startup
 	peerCertificates map[string]*cached[chain] // by peer URL
 	compaction       compaction
@@ -54,11 +57,13 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 		lastFailure:      map[string]Reason{},
 		wasStalled:       map[string]bool{},
 		readFailed:       map[string]bool{},
+		isLoadBalancer:   map[string]bool{},
+		missingRevisions: map[uint64]int64{},
 		errorCounts:      map[RPCErrorKey]uint64{},
 		peerCertificates: map[string]*cached[chain]{},
 	}
 
-	c.reloadSecrets()
+	c.reloadSecrets(context.Background()) //nolint:forbidigo // limited by disk.Timeout
 	for _, endpoint := range cfg.Endpoints {
 		c.clients[endpoint] = c.newClient(endpoint, nil)
 	}
@@ -139,20 +144,10 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint string) (*http.Response,
 		return nil, c.unknownEndpoint(endpoint)
 	}
 
-	c.reloadSecrets()
+	c.reloadSecrets(ctx)
 	client.keepMetricsConn.Store(true)
 	resp, _, err := client.metrics(ctx)
 	return resp, err
-}
-
-// OwnCertificates returns the client certificate chain (leaf first) and the certificates in the CA file.
-// Either result is nil if its file is not configured or the credentials have never been loaded.
-func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
-	secrets, err := c.currentSecrets()
-	if err != nil {
-		return nil, nil
-	}
-	return secrets.clientChain, secrets.cas
 }
 
 // Close closes all connections.

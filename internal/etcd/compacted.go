@@ -3,11 +3,9 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 )
 
 // compaction caches the result of the last search for the compacted revision.
@@ -17,27 +15,16 @@ type compaction struct {
 	lowestReadable int64 // 0 if unknown
 }
 
-// findCompaction returns the compacted revision according to the most up-to-date endpoint. If that endpoint
-// fails, findCompaction tries the runner-up.
+// findCompaction returns the compacted revision. If the best member to read from fails, it tries the runner-up.
 func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (int64, error) {
-	var candidates []*EndpointState
-	for i := range o.Endpoints {
-		if e := &o.Endpoints[i]; e.Up() && e.Status.ClusterID == o.ClusterID {
-			candidates = append(candidates, e)
-		}
-	}
-
-	slices.SortStableFunc(candidates, func(a, b *EndpointState) int {
-		return cmp.Compare(b.Status.Revision, a.Status.Revision)
-	})
-
-	if len(candidates) == 0 {
+	members := o.MembersForReads()
+	if len(members) == 0 {
 		return 0, errors.New("no endpoint is responding")
 	}
 
-	revision, err := c.CompactRevision(ctx, candidates[0].URL, candidates[0].Status)
-	if err != nil && len(candidates) > 1 {
-		return c.CompactRevision(ctx, candidates[1].URL, candidates[1].Status)
+	revision, err := c.CompactRevision(ctx, members[0].URL, members[0].Status)
+	if err != nil && len(members) > 1 {
+		return c.CompactRevision(ctx, members[1].URL, members[1].Status)
 	}
 	return revision, err
 }

@@ -239,8 +239,8 @@ func (c *connection) drain() {
 //
 // The caller must close the client. Its credentials are not reloaded, so create a new client after a
 // failure.
-func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
-	c.reloadSecrets()
+func (c *Cluster) NewBalancedClient(ctx context.Context) (*clientv3.Client, error) {
+	c.reloadSecrets(ctx)
 	s, err := c.currentSecrets()
 	if err != nil {
 		return nil, err

@@ -118,25 +118,58 @@ func (d *dialer) diagnose(ctx context.Context) error {
 	}
 
 	// Wait for a response because a TLS 1.3 server rejects a client certificate only after the handshake.
+	var response string
 	if err == nil {
-		_, err = firstFrame(ctx, conn)
+		response, err = exchange(ctx, conn, preface)
 	}
 
+	// A server that presents a certificate expects TLS.
 	if !d.isTLS() {
-		// A server that presents a certificate expects TLS.
 		if presented, _ := d.certificates(ctx); len(presented) > 0 {
 			return d.schemeError()
 		}
-		return nil
 	}
 
+	_, isPlaintext := errors.AsType[tls.RecordHeaderError](err)
 	switch {
-	case err == nil || isTimeout(err):
+	case err == nil && response[frameTypeOffset] != settingsFrame:
+		return errOtherProtocol
+	case isClosedByPeer(err) && d.servesHTTP1(ctx): // the port in etcd's --listen-client-http-urls
+		return errOtherProtocol
+	case err == nil || !d.isTLS():
+		return nil
+	case isTimeout(err):
 		return err
+	case isPlaintext:
+		return d.schemeError()
 	case !isClosedByPeer(err): // one side rejected the handshake
-		return &reasonError{ReasonTLS, err}
+		return &reasonError{ReasonTLS, d.withTLSAdvice(err)}
 	case d.servesPlaintext(ctx):
 		return d.schemeError()
+	default:
+		return err
+	}
+}
+
+// withTLSAdvice adds the setting to check to the error from a failed handshake.
+func (d *dialer) withTLSAdvice(err error) error {
+	const keyPair = "--etcd.cert-file and --etcd.key-file (tls.cert_file and tls.key_file in a configuration file)"
+
+	_, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	_, isWrongName := errors.AsType[x509.HostnameError](err)
+	opErr, isOpErr := errors.AsType[*net.OpError](err)
+	isAlert := isOpErr && opErr.Op == "remote error"
+	secrets, _ := d.secrets()
+
+	switch {
+	case isUnknownCA:
+		return fmt.Errorf("set --etcd.ca-file (tls.ca_file in a configuration file) to etcd's CA: %w", err)
+	case isWrongName:
+		return fmt.Errorf("set --etcd.server-name (tls.server_name in a configuration file) to a name in etcd's certificate: %w", err)
+	case isAlert && len(secrets.clientChain) == 0:
+		return fmt.Errorf("etcd requires a client certificate: set %s: %w", keyPair, err)
+	case isAlert:
+		return fmt.Errorf("etcd rejected the client certificate: check %s: %w", keyPair, err)
 	default:
 		return err
 	}
@@ -163,7 +196,7 @@ func (d *dialer) servesPlaintext(ctx context.Context) bool {
 		return false
 	}
 
-	response, err := firstFrame(ctx, conn)
+	response, err := exchange(ctx, conn, preface)
 	if err != nil {
 		return false
 	}
@@ -173,19 +206,30 @@ func (d *dialer) servesPlaintext(ctx context.Context) bool {
 	return isHTTP1 || isHTTP2
 }
 
+// servesHTTP1 reports whether the server responds to an HTTP/1 request.
+func (d *dialer) servesHTTP1(ctx context.Context) bool {
+	conn, err := d.connect(ctx, "http/1.1")
+	if err != nil {
+		return false
+	}
+
+	response, _ := exchange(ctx, conn, "HEAD "+clockPath+" HTTP/1.0\r\n\r\n")
+	return response == "HTTP/"
+}
+
 func isClosedByPeer(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// firstFrame sends the HTTP/2 preface, returns the first five bytes of the response, and closes conn.
-func firstFrame(ctx context.Context, conn net.Conn) (string, error) {
+// exchange sends a request, returns the first five bytes of the response, and closes conn.
+func exchange(ctx context.Context, conn net.Conn, request string) (string, error) {
 	defer conn.Close()
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = conn.SetDeadline(deadline)
 	}
 
-	_, _ = io.WriteString(conn, preface) // if the write fails, the read returns the reason
+	_, _ = io.WriteString(conn, request) // if the write fails, the read returns the reason
 	response := make([]byte, len("HTTP/"))
 	_, err := io.ReadFull(conn, response)
 	return string(response), err

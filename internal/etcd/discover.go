@@ -33,6 +33,10 @@ func (c *Cluster) discover(list *MemberList) {
 
 	var found []string
 	for _, member := range list.Members {
+		if c.hasConfiguredEndpoint(member.ID) {
+			continue
+		}
+
 		for _, advertised := range member.ClientURLs {
 			endpoint, err := c.discoverURL(member.ID, advertised, found)
 			if err != nil {
@@ -49,6 +53,14 @@ func (c *Cluster) discover(list *MemberList) {
 		}
 	}
 	c.discovered = found
+}
+
+// hasConfiguredEndpoint reports whether a member is the only one that responds at a configured endpoint, whose URL
+// may differ from the ones that the member advertises. The caller must hold c.mu.
+func (c *Cluster) hasConfiguredEndpoint(member uint64) bool {
+	return slices.ContainsFunc(c.cfg.Endpoints, func(endpoint string) bool {
+		return c.lastMember[endpoint] == member && !c.isLoadBalancer[endpoint]
+	})
 }
 
 // discoverURL validates an advertised client URL, creates a client for it, and returns the normalized URL.
@@ -83,6 +95,7 @@ func (c *Cluster) removeEndpoint(endpoint string) {
 	delete(c.lastFailure, endpoint)
 	delete(c.wasStalled, endpoint)
 	delete(c.readFailed, endpoint)
+	delete(c.isLoadBalancer, endpoint)
 }
 
 // logRefused logs why an advertised URL is not used. Each URL is logged only once, up to a total of

@@ -224,7 +224,7 @@ func TestDiscoverAddsAndRemovesEndpoints(t *testing.T) {
 	}
 }
 
-// A discovered host name may resolve to a loopback address only after its member is known to be local.
+// An advertised host name may resolve to a loopback address only after its member is known to be local.
 func TestDiscoverWithMemberThatBecomesLocal(t *testing.T) {
 	c := newTestCluster(t, config.Cluster{Discover: true}, "http://127.0.0.1:2379")
 	list := &MemberList{Members: []Member{{
@@ -242,8 +242,11 @@ func TestDiscoverWithMemberThatBecomesLocal(t *testing.T) {
 
 	c.lastMember = map[string]uint64{"http://127.0.0.1:2379": 1}
 	c.discover(list)
-	if err := c.Client("http://this-host:2379").dialer.validateAddress(loopback); err != nil {
+	if err := c.addressValidator(1)(loopback); err != nil {
 		t.Errorf("local member at a loopback address: %v", err)
+	}
+	if got := c.Endpoints(); len(got) != 1 {
+		t.Errorf("the member has the endpoints %v, want only the configured one", got)
 	}
 }
 
@@ -256,6 +259,7 @@ func TestDiscoveredNameToForbiddenAddress(t *testing.T) {
 
 	list := &MemberList{Members: []Member{{ID: 1, Name: "a", ClientURLs: []string{"http://localhost:" + port}}}}
 	c.lastMember = map[string]uint64{"http://127.0.0.1:1": 1}
+	c.isLoadBalancer["http://127.0.0.1:1"] = true // otherwise, the member needs no other endpoint
 	c.discover(list)
 
 	client := c.Client("http://localhost:" + port)
@@ -286,10 +290,10 @@ func TestPeerCertificates(t *testing.T) {
 	server.members = []*pb.Member{m}
 
 	c := newTestCluster(t, config.Cluster{}, server.url())
-	certificates := func() []PeerCertificate { return c.Observe(t.Context(), WithCertificates).PeerCertificates }
+	certificates := func() []Certificate { return c.Observe(t.Context(), WithCertificates).Certificates }
 	for range 2 { // the second result is cached
 		got := certificates()
-		if len(got) != 1 || got[0].URL != m.PeerURLs[0] || !got[0].Chain[0].NotAfter.Before(time.Now()) {
+		if len(got) != 1 || got[0].URL != m.PeerURLs[0] || !got[0].NotAfter.Before(time.Now()) {
 			t.Errorf("want the expired certificate, got %v", got)
 		}
 	}

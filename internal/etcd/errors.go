@@ -24,21 +24,23 @@ var (
 	ErrLearner          = rpctypes.Error(rpctypes.ErrGRPCNotSupportedForLearner)
 	ErrNoSpace          = rpctypes.ErrNoSpace
 	ErrTooManyOps       = rpctypes.ErrTooManyOps
-	ErrNotLeader        = rpctypes.ErrNotLeader
 
 	// ErrOtherMember means that a request for a specific member was not sent because a different member
 	// responded at the URL, as can happen behind a load balancer.
 	ErrOtherMember = errors.New("a different member responded at this URL, which may be a load balancer")
 
 	errClosed        = errors.New("client is closed")
-	errForbidden     = errors.New("address is not allowed for a discovered URL")
+	errForbidden     = &reasonError{ReasonDNS, errors.New("address is not allowed for a discovered URL")}
+	errNeedsUser     = errors.New("etcd requires a user: set --etcd.username and --etcd.password-file (auth in a configuration file)")
 	errUnverifiedTLS = &reasonError{ReasonAuth, errors.New("the password is only sent over verified TLS, but insecure_skip_verify is set")}
-	errEndpointTLS   = &reasonError{ReasonTLS, errors.New("the endpoint expects TLS: use https:// in its URL")}
-	errEndpointPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not use TLS: use http:// in its URL")}
+	errEndpointTLS   = &reasonError{ReasonTLS, errors.New("the endpoint expects TLS: use https:// in --etcd.endpoints (endpoints in a configuration file)")}
+	errEndpointPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not use TLS: use http:// in --etcd.endpoints (endpoints in a configuration file)")}
 	errSocketTLS     = &reasonError{ReasonTLS, errors.New("the socket expects TLS: use unixs:// in its URL")}
 	errSocketPlain   = &reasonError{ReasonTLS, errors.New("the socket does not use TLS: use unix:// in its URL and remove the TLS settings")}
 	errGRPCProxy     = errors.New("the endpoint is an etcd grpc-proxy, which reports itself instead of the members")
 	errNotEtcd       = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member; it only emulates etcd, like kine")}
+	errOtherProtocol = &reasonError{ReasonNotEtcd, errors.New("the port does not serve etcd's gRPC API and may be a metrics or " +
+		"peer port: use a client URL, usually with port 2379, in --etcd.endpoints (endpoints in a configuration file)")}
 )
 
 // tokenErrors are etcd's errors for a request whose auth token is missing or has expired.
@@ -101,6 +103,9 @@ func wrapError(method string, err error) error {
 		if code == codes.DeadlineExceeded {
 			e.Err = context.DeadlineExceeded
 		}
+		if isOtherProtocol(grpcStatus) {
+			e.Err = errOtherProtocol
+		}
 		e.Code = code.String()
 	case isTimeout(err):
 		e.Code = codes.DeadlineExceeded.String()
@@ -108,6 +113,13 @@ func wrapError(method string, err error) error {
 		e.Code = codes.Canceled.String()
 	}
 	return e
+}
+
+// isOtherProtocol reports whether a response came from an HTTP/2 server that is not etcd. gRPC turns the status
+// codes 502 to 504 into Unavailable, which is what a proxy returns when the member behind it is down.
+func isOtherProtocol(s *status.Status) bool {
+	isPlainHTTP := strings.Contains(s.Message(), "unexpected HTTP status") || strings.Contains(s.Message(), "content-type")
+	return s.Code() == codes.Unimplemented || (isPlainHTTP && s.Code() != codes.Unavailable)
 }
 
 // normalizeCode returns the code under which a gRPC error is reported.
@@ -201,8 +213,8 @@ const (
 	ReasonDefragmenting Reason = "defragmenting" // Status timed out and /metrics reports a defragmentation
 	ReasonTLS           Reason = "tls"           // mismatched TLS settings or an untrusted certificate
 	ReasonAuth          Reason = "auth"          // the credentials are unusable or were rejected, or access was denied
-	ReasonDNS           Reason = "dns"           // the host name has never resolved, or DNS is failing
-	ReasonNotEtcd       Reason = "not_etcd"      // the server only emulates etcd
+	ReasonDNS           Reason = "dns"           // DNS is failing, or the name has never resolved to an allowed address
+	ReasonNotEtcd       Reason = "not_etcd"      // the port serves something else, or only emulates etcd
 	ReasonOther         Reason = "other"
 )
 
@@ -226,7 +238,7 @@ func Classify(err error) Reason {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT): // etcd removes its socket on exit
 		return ReasonRefused
-	case isAuthError(err):
+	case isAuthError(err), errors.Is(err, syscall.EACCES): // a socket may be restricted to etcd's user
 		return ReasonAuth
 	case isTimeout(err):
 		return ReasonTimeout

@@ -55,7 +55,7 @@ func TestFailureReason(t *testing.T) {
 		{name: "unknown host name", url: "http://no-such-host.invalid:2379", want: ReasonDNS},
 		{name: "server never responds", cfg: valid, url: "https://" + silent, want: ReasonTimeout},
 		{name: "server closes connections", cfg: valid, url: "https://" + closing, want: ReasonOther},
-		{name: "endless response", url: "http://" + endless, want: ReasonOther},
+		{name: "endless response", url: "http://" + endless, want: ReasonNotEtcd},
 		{name: "http:// to TLS", url: "http://" + secure.address, want: ReasonTLS},
 		{name: "https:// to plain", cfg: valid, url: "https://" + plain.address, want: ReasonTLS},
 		{name: "no client certificate", cfg: onlyCA, url: "https://" + secure.address, want: ReasonTLS},

@@ -143,9 +143,7 @@ func (c *Client) Process(ctx context.Context) (ProcessInfo, error) {
 		StartTime:      time.UnixMilli(int64(values[metricStarted] * 1000)),
 		DefragInflight: values[metricDefrag] > 0,
 		SlowWatchers:   int(values[metricSlowWatchers]),
-		// The Date header is truncated to whole seconds.
-		SkewMin: clock.Date.Sub(clock.Received),
-		SkewMax: clock.Date.Add(time.Second).Sub(clock.Sent),
+		SkewMin:        clock.Date.Sub(clock.Received), // the Date header is truncated to whole seconds
 	}, nil
 }
 
@@ -176,7 +174,9 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 		}
 
 		value, ok := parseMetricValue(text)
-		if !ok {
+		if isDisabledQuota := name == metricQuota && value <= -1; isDisabledQuota { // any negative value disables it
+			value = -1
+		} else if !ok {
 			return nil, clock, fmt.Errorf("parse metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
 		values[name] = value
@@ -247,10 +247,10 @@ func httpError(err error) error {
 		strings.Contains(err.Error(), "server closed idle connection") ||
 		strings.Contains(err.Error(), "malformed HTTP response")
 	if isNotHTTP {
-		err = errNoHTTP
+		err = ErrNoHTTP
 	}
 	return fmt.Errorf("%.200w", err) // truncated because the message may contain data from the server
 }
 
-// errNoHTTP means that the port serves only gRPC, as with --listen-client-http-urls.
-var errNoHTTP = errors.New("the endpoint does not serve HTTP/1.1: configure metrics_urls")
+// ErrNoHTTP means that the port serves only gRPC, as with --listen-client-http-urls.
+var ErrNoHTTP = errors.New("the endpoint does not serve HTTP/1.1: configure metrics_urls")

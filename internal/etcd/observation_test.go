@@ -5,7 +5,6 @@ package etcd_test
 import (
 	"context"
 	"errors"
-	"math"
 	"net"
 	"slices"
 	"testing"
@@ -13,101 +12,6 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 )
-
-func TestConditions(t *testing.T) {
-	const unknown = math.MinInt // stands for an unknown failure tolerance
-	lastList := etcdtest.Cluster(3).Endpoints[0].MemberList
-	failAll := func(o *etcd.Observation, reason etcd.Reason) {
-		for i := range o.Endpoints {
-			etcdtest.Fail(&o.Endpoints[i], reason)
-		}
-	}
-
-	for name, test := range map[string]struct {
-		change        func(o *etcd.Observation)
-		lastList      *etcd.MemberList
-		wantQuorum    etcd.ConditionStatus
-		wantTolerance int
-	}{
-		"healthy": {
-			change:        func(*etcd.Observation) {},
-			wantQuorum:    etcd.True,
-			wantTolerance: 1,
-		},
-		"one member is down": {
-			change:        func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[2], etcd.ReasonRefused) },
-			wantQuorum:    etcd.True,
-			wantTolerance: 0,
-		},
-		"two members are down": {
-			change: func(o *etcd.Observation) {
-				etcdtest.Fail(&o.Endpoints[1], etcd.ReasonRefused)
-				etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
-				o.Endpoints[0].ReadErr = context.DeadlineExceeded
-			},
-			wantQuorum:    etcd.False,
-			wantTolerance: -2,
-		},
-		"all members are down": {
-			change:        func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
-			lastList:      lastList,
-			wantQuorum:    etcd.False,
-			wantTolerance: -2,
-		},
-		"all are down, and no member list was ever seen": {
-			change:        func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
-			wantQuorum:    etcd.False,
-			wantTolerance: -2,
-		},
-		"wrong certificate": {
-			change:        func(o *etcd.Observation) { failAll(o, etcd.ReasonTLS) },
-			lastList:      lastList,
-			wantQuorum:    etcd.Unknown,
-			wantTolerance: unknown,
-		},
-		"two of three configured": {
-			change:        func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:2] },
-			wantQuorum:    etcd.True,
-			wantTolerance: unknown,
-		},
-		"two of three configured, both down": {
-			change: func(o *etcd.Observation) {
-				o.Endpoints = o.Endpoints[:2]
-				failAll(o, etcd.ReasonRefused)
-			},
-			lastList:      lastList,
-			wantQuorum:    etcd.False,
-			wantTolerance: unknown,
-		},
-		"one exporter per host, its member is down": {
-			change: func(o *etcd.Observation) {
-				o.Endpoints = o.Endpoints[:1]
-				failAll(o, etcd.ReasonRefused)
-			},
-			lastList:      lastList,
-			wantQuorum:    etcd.Unknown,
-			wantTolerance: unknown,
-		},
-	} {
-		o := etcdtest.Cluster(3)
-		test.change(o)
-		o.DeriveMembers(test.lastList, nil)
-
-		got := o.HasQuorum()
-		lacksReason := got.Status != etcd.True && got.Reason == ""
-		if got.Status != test.wantQuorum || lacksReason {
-			t.Errorf("%s: quorum %v, want %v", name, got, test.wantQuorum)
-		}
-
-		n, reason := o.FailureTolerance()
-		if reason != "" {
-			n = unknown
-		}
-		if n != test.wantTolerance {
-			t.Errorf("%s: tolerance %d (%s), want %d", name, n, reason, test.wantTolerance)
-		}
-	}
-}
 
 // A member whose DNS name disappears counts as down. Other DNS errors leave the member's state unknown.
 func TestNamesDisappear(t *testing.T) {

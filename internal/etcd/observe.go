@@ -3,12 +3,8 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"net/url"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 )
@@ -17,9 +13,14 @@ import (
 type ObserveOption uint8
 
 const (
-	// WithCertificates reads the certificates presented at the client and peer URLs. Certificates are cached for
-	// 10 minutes, and failures for 1 minute.
+	// WithCertificates reads the certificate files, and the certificates presented at the client and peer URLs.
+	// The latter are cached for 10 minutes, and failures for 1 minute.
 	WithCertificates ObserveOption = 1 << iota
+	// WithDisks reads the free space of the data and WAL directories on this host.
+	WithDisks
+	// WithAllRevisions repeats Status until every member's revision has been compared with the others'. Under
+	// load, a single response may be inconclusive, which matters to a caller that observes only once.
+	WithAllRevisions
 	// WithCompactRevision determines the compacted revision.
 	WithCompactRevision
 	// WithProcessInfo reads each member's /metrics and clock, and refreshes the quota.
@@ -36,7 +37,10 @@ const failFastTimeout = 400 * time.Millisecond
 // Observe queries all endpoints concurrently. If ctx expires first, Observe returns the responses received
 // so far. An unresponsive endpoint does not affect the results for the others.
 func (c *Cluster) Observe(ctx context.Context, options ObserveOption) *Observation {
-	c.reloadSecrets()
+	// If the files hang, leave enough time to send the requests with the previous credentials.
+	secretsCtx, cancel := withDeadlineFraction(ctx, 1.0/4)
+	c.reloadSecrets(secretsCtx)
+	cancel()
 
 	c.mu.Lock()
 	noListYet := c.lastList == nil
@@ -51,8 +55,8 @@ func (c *Cluster) Observe(ctx context.Context, options ObserveOption) *Observati
 	return c.observe(ctx, options)
 }
 
-// observe takes one observation in two rounds. The first round queries every endpoint. The second round
-// uses those responses to find the compacted revision, read peer certificates, and explain timeouts.
+// observe takes one observation in two rounds. The first round queries every endpoint. The second round uses
+// those responses to compare revisions, find the compacted revision, read certificates, and explain timeouts.
 func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observation {
 	o := &Observation{At: time.Now()}
 	stopWatchingScheduling := watchScheduling()
@@ -100,20 +104,28 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	starved := stopWatchingScheduling()
 	o.CPUStarved = starved && o.hasTimeout()
 	c.deriveMembers(o)
-	o.Alarms, o.AlarmsErr = statusAlarms(o)
 
+	var missing map[uint64]int64
+	group.Go(func() { missing = c.compareRevisions(ctx, o, options&WithAllRevisions != 0) })
 	if options&WithCompactRevision != 0 {
 		group.Go(func() { o.CompactRevision, o.CompactErr = c.findCompaction(ctx, o) })
 	}
 	if options&WithCertificates != 0 {
-		c.readPeerCertificates(ctx, &group, o)
+		group.Go(func() { o.Certificates, o.CertificatesErr = c.readCertificates(ctx, o) })
 	}
 	for _, observer := range observers {
 		observer.explainTimeout(ctx, &group)
+		if options&WithDisks != 0 {
+			group.Go(func() { observer.disks, observer.disksErr = c.readDisks(ctx, observer.result.URL) })
+		}
 	}
 	group.Wait()
 
-	c.deriveMembers(o) // the second round may have changed the failure reasons
+	// The second round reads the endpoints concurrently, so its results are added only now.
+	for _, observer := range observers {
+		observer.finish(missing)
+	}
+	c.deriveMembers(o)
 	o.Took = time.Since(o.At)
 
 	// Do not remember failures caused by cancellation or local CPU starvation, which say nothing about the
@@ -156,6 +168,10 @@ func (c *Cluster) deriveMembers(o *Observation) {
 
 	for i := range o.Endpoints {
 		if e := &o.Endpoints[i]; e.Up() && c.clients[e.URL] != nil {
+			_, previousIsListed := c.lastList.member(c.lastMember[e.URL])
+			if previousIsListed && c.lastMember[e.URL] != e.Status.MemberID {
+				c.isLoadBalancer[e.URL] = true
+			}
 			c.lastMember[e.URL] = e.Status.MemberID
 		}
 	}
@@ -171,6 +187,12 @@ type endpointObserver struct {
 
 	// isDefragmenting reads /metrics on the first call and returns the same result on later calls.
 	isDefragmenting func() bool
+
+	// Results of the second round.
+	stalled       bool
+	defragmenting bool
+	disks         []Disk
+	disksErr      error
 }
 
 // start sends the first round of requests concurrently. The caller waits for them with group. readCtx applies
@@ -202,7 +224,7 @@ func (o *endpointObserver) start(ctx, readCtx context.Context, group *sync.WaitG
 		// Errors are ignored because StatusErr already reports an endpoint that is down.
 		needsCertificates := o.options&WithCertificates != 0 && c.dialer.isTLS()
 		if needsCertificates && ctx.Err() == nil {
-			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
+			e.serverChain, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
 		}
 	})
 
@@ -241,7 +263,7 @@ func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 }
 
 // explainTimeout finds out whether a member whose Status timed out is stalled or is being defragmented.
-// The result is available after group.Wait returns.
+// Call finish after group.Wait has returned.
 func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitGroup) {
 	e := o.result
 	if e.FailureReason != ReasonTimeout {
@@ -251,26 +273,30 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 	// The member is stalled if it still responds to MemberList or to an HTTP request, neither of which
 	// needs the database. With failFast, there is no time for the HTTP request.
 	listedMembers := e.MemberListErr == nil
-	e.Stalled = listedMembers
+	o.stalled = listedMembers
 	if !listedMembers && !o.failFast {
 		group.Go(func() {
 			_, err := o.client.ServerTime(ctx)
-			e.Stalled = err == nil
+			o.stalled = err == nil
 		})
 	}
 
 	// Read /metrics unless the WithProcessInfo option has done so or the member is unlikely to respond in time.
 	worthWaiting := listedMembers || !o.failFast
 	needsMetrics := o.options&WithProcessInfo == 0 && worthWaiting && o.client.isConnected()
-	group.Go(func() {
-		defragmenting := e.Process.DefragInflight
-		if !defragmenting && needsMetrics {
-			defragmenting = o.isDefragmenting()
-		}
-		if defragmenting {
-			e.FailureReason = ReasonDefragmenting
-		}
-	})
+	group.Go(func() { o.defragmenting = e.Process.DefragInflight || (needsMetrics && o.isDefragmenting()) })
+}
+
+// finish adds the results of the second round to the endpoint's state. missing is the result of
+// Cluster.compareRevisions.
+func (o *endpointObserver) finish(missing map[uint64]int64) {
+	e := o.result
+	e.Stalled = o.stalled
+	e.Disks, e.DisksErr = o.disks, o.disksErr
+	e.MissingRevisions = missing[e.Status.MemberID]
+	if o.defragmenting {
+		e.FailureReason = ReasonDefragmenting
+	}
 }
 
 // probe reads the probe key and returns how long the read took.
@@ -281,98 +307,6 @@ func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, e
 		err = nil
 	}
 	return time.Since(start), err
-}
-
-// endpointOf chooses the endpoint that represents a member, or returns nil if the member has no endpoint.
-// The criteria, in order of priority, are that the endpoint is up, passed the linearizable read, and is
-// configured rather than discovered.
-func endpointOf(m Member, endpoints []EndpointState, lastMember map[string]uint64) *EndpointState {
-	// Each criterion outweighs all the later criteria combined.
-	rank := func(e *EndpointState) (score int) {
-		if e.Up() {
-			score += 4
-		}
-		if e.ReadErr == nil {
-			score += 2
-		}
-		if !e.Discovered {
-			score++
-		}
-		return score
-	}
-
-	var best *EndpointState
-	for i := range endpoints {
-		e := &endpoints[i]
-		if !servesMember(e, m, lastMember) {
-			continue
-		}
-		if best == nil || rank(e) > rank(best) {
-			best = e
-		}
-	}
-	return best
-}
-
-// servesMember reports whether endpoint e belongs to member m. An endpoint that is down is attributed to
-// the member that last responded there or, failing that, to any member that advertises it. The
-// endpoint's error then explains why the member is not responding.
-func servesMember(e *EndpointState, m Member, lastMember map[string]uint64) bool {
-	if e.Up() {
-		return e.Status.MemberID == m.ID
-	}
-
-	last := lastMember[e.URL]
-	if last == m.ID {
-		return true
-	}
-	return last == 0 && containsURL(m.ClientURLs, e.URL)
-}
-
-// containsURL reports whether endpoint is among urls, ignoring case and any trailing slash in urls.
-func containsURL(urls []string, endpoint string) bool {
-	return slices.ContainsFunc(urls, func(u string) bool {
-		return strings.EqualFold(strings.TrimSuffix(u, "/"), endpoint)
-	})
-}
-
-// readPeerCertificates fills in o.PeerCertificates, which is complete after group.Wait returns. An
-// unreachable peer URL is not an error, because a firewall may block the peer port.
-func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGroup, o *Observation) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	previous := c.peerCertificates
-	c.peerCertificates = map[string]*cached[chain]{}
-
-	var mu sync.Mutex // guards o.PeerCertificates
-	for _, m := range o.Members {
-		for _, peerURL := range m.PeerURLs {
-			u, err := url.Parse(peerURL)
-			isHTTPSWithPort := err == nil && u.Scheme == "https" && u.Port() != ""
-			if !isHTTPSWithPort {
-				continue
-			}
-
-			isDuplicate := c.peerCertificates[peerURL] != nil
-			if isDuplicate || len(c.peerCertificates) == maxDiscovered {
-				continue
-			}
-
-			certificates := cmp.Or(previous[peerURL], &cached[chain]{})
-			c.peerCertificates[peerURL] = certificates
-			d := &dialer{url: u.String(), secrets: c.currentSecrets, validateAddress: c.addressValidator(m.ID)}
-
-			group.Go(func() {
-				found, _ := certificates.get(func() (chain, error) { return d.certificates(ctx) })
-				if len(found) > 0 {
-					mu.Lock()
-					defer mu.Unlock()
-					o.PeerCertificates = append(o.PeerCertificates, PeerCertificate{URL: peerURL, Chain: found})
-				}
-			})
-		}
-	}
 }
 
 // recordFailures stores each endpoint's state for the next observation and logs the endpoints that have

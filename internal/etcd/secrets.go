@@ -3,12 +3,12 @@
 package etcd
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/config"
@@ -31,8 +31,10 @@ type secretFiles struct {
 	password string
 }
 
-// readSecretFiles reads the credential files named in cfg.
-func readSecretFiles(cfg *config.Cluster) (secretFiles, error) {
+// readSecretFiles reads the credential files named in the configuration.
+func (c *Cluster) readSecretFiles(ctx context.Context) (secretFiles, error) {
+	cfg := &c.cfg
+
 	var files secretFiles
 	for _, file := range []struct {
 		name    string
@@ -48,7 +50,7 @@ func readSecretFiles(cfg *config.Cluster) (secretFiles, error) {
 			continue
 		}
 
-		data, err := os.ReadFile(file.name)
+		data, err := c.files.ReadFile(ctx, file.name)
 		if err != nil {
 			return secretFiles{}, &reasonError{file.reason, err}
 		}
@@ -57,13 +59,9 @@ func readSecretFiles(cfg *config.Cluster) (secretFiles, error) {
 	return files, nil
 }
 
-// readSecrets reads and parses the credentials. It returns old if the files have not changed. Errors
+// parseSecrets parses the credentials. It returns old if the files have not changed. Errors
 // include the file name but never the contents.
-func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
-	files, err := readSecretFiles(cfg)
-	if err != nil {
-		return nil, err
-	}
+func parseSecrets(cfg *config.Cluster, files secretFiles, old *secrets) (*secrets, error) {
 	if old != nil && files == old.files {
 		return old, nil
 	}
@@ -117,33 +115,6 @@ func (s *secrets) loadTLS(cfg config.TLS) error {
 	return nil
 }
 
-// maxCertificateFileBytes limits the size of a PEM file. A bundle of all public CAs is about 200 KiB.
-const maxCertificateFileBytes = 4 << 20
-
-// ReadCertificates returns the certificates in a PEM file, or an error if there are none. Errors include
-// the file name but never the contents.
-func ReadCertificates(name string) ([]*x509.Certificate, error) {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, err
-	}
-	// Reading a pipe would block the scrape, and reading a huge file would exhaust memory.
-	if !info.Mode().IsRegular() || info.Size() > maxCertificateFileBytes {
-		return nil, fmt.Errorf("%s: must be a regular file of at most %d MiB", name, maxCertificateFileBytes>>20)
-	}
-
-	data, err := os.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-
-	certs, err := parseCertificates(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return certs, nil
-}
-
 // parseCertificates parses the certificates in PEM data. Like crypto/x509, it skips invalid certificates
 // and fails only if none is valid.
 func parseCertificates(data []byte) ([]*x509.Certificate, error) {
@@ -179,14 +150,22 @@ func (c *Cluster) currentSecrets() (*secrets, error) {
 }
 
 // reloadSecrets rereads the credential files so that a rotated certificate or password takes effect without
-// a restart. If a file is invalid, for example because it is only partly written, the previous secrets stay
-// in use.
-func (c *Cluster) reloadSecrets() {
+// a restart. If a file hangs or is invalid, for example because it is only partly written, the previous
+// secrets stay in use.
+func (c *Cluster) reloadSecrets(ctx context.Context) {
+	files, err := c.readSecretFiles(ctx)
+	if errors.Is(ctx.Err(), context.Canceled) { // not the fault of the file system
+		return
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	old := c.secrets
-	s, err := readSecrets(&c.cfg, old)
+	var s *secrets
+	if err == nil {
+		s, err = parseSecrets(&c.cfg, files, old)
+	}
 	if err != nil {
 		alreadyLogged := c.secretsErr != nil && c.secretsErr.Error() == err.Error()
 		if !alreadyLogged {

@@ -40,7 +40,7 @@ func TestSecretsRotation(t *testing.T) {
 	reload := func(what string, want outcome) {
 		t.Helper()
 		log.Reset()
-		c.reloadSecrets()
+		c.reloadSecrets(t.Context())
 
 		if strings.Contains(log.String(), "secret") {
 			t.Errorf("%s: the log contains the password: %s", what, &log)
@@ -73,7 +73,7 @@ func TestSecretsRotation(t *testing.T) {
 	reload("truncated key file", outcome{failed: true, version: 1, password: "secret"})
 	writeFile(t, cfg.TLS.KeyFile, key)
 	reload("new certificate and key", outcome{changed: true, version: 2, password: "secret"})
-	if own, cas := c.OwnCertificates(); own[0].Subject.CommonName != "second" || len(cas) != 1 {
+	if own, cas := c.secrets.clientChain, c.secrets.cas; own[0].Subject.CommonName != "second" || len(cas) != 1 {
 		t.Errorf("got the certificate %v and %d CAs, want the second certificate and 1 CA", own[0].Subject, len(cas))
 	}
 
@@ -98,7 +98,7 @@ func TestSecretsRotation(t *testing.T) {
 	reload("a new failure is logged again", outcome{failed: true, version: 3, password: "other"})
 	writeFile(t, cfg.TLS.CAFile, append([]byte("a comment\n"), append(ca.pem, newAuthority(t, "next").pem...)...))
 	reload("two CAs", outcome{changed: true, version: 4, password: "other"})
-	if _, cas := c.OwnCertificates(); len(cas) != 2 {
+	if cas := c.secrets.cas; len(cas) != 2 {
 		t.Errorf("%d CAs, want 2", len(cas))
 	}
 }

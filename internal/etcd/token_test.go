@@ -82,7 +82,7 @@ func TestPasswordIsChanged(t *testing.T) {
 	}
 
 	writeFile(t, cfg.Auth.PasswordFile, []byte("changed"))
-	c.reloadSecrets()
+	c.reloadSecrets(t.Context())
 	expectReadsSucceed(t, client)
 }
 

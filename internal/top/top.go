@@ -18,8 +18,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"strings"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
@@ -34,7 +37,17 @@ type Options struct {
 // Run watches the cluster until opts.Duration has elapsed, 1 GiB has been received, or ctx is canceled, and then
 // prints the result. It returns an error if the watch cannot be started, is denied by etcd, or ends while no
 // member is being watched. Any writes that were counted before the error are still printed.
-func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
+func Run(ctx context.Context, target cli.Target, opts Options, out, stderr io.Writer) error {
+	found, source, err := target.Find(1)
+	if err != nil {
+		return err
+	}
+
+	cfg := found[0]
+	fmt.Fprintf(stderr, "Using cluster %s at %s (from %s)\n", cfg.Name, strings.Join(cfg.Endpoints, ", "), source)
+	cluster := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // errors are returned instead of logged
+	defer cluster.Close()
+
 	choose := func(ctx context.Context) (member, error) { return chooseMember(ctx, cluster) }
 	return run(ctx, choose, opts, out)
 }

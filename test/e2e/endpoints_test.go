@@ -105,12 +105,9 @@ func TestEndpointForms(t *testing.T) {
 				)
 			}
 
-			// Discovery never connects to a socket.
+			// Discovery adds no other URL of a member that is already configured.
 			e := startExporter(t, append(flagsFor(l, address), "--etcd.discover")...)
-			check(t,
-				e.scrape(t, "/metrics").endpoints(m.ClientURL()),
-				e.logged(t.Context(), 1, "is not used", "unix socket"),
-			)
+			check(t, e.scrape(t, "/metrics").endpoints(m.ClientURL()))
 
 			e = startExporter(t, flagsFor(l, m.SocketURL())...)
 			must(t, m.Stop(t.Context()))
@@ -316,8 +313,8 @@ func TestHostileEndpoints(t *testing.T) {
 			s.endpoints(urls...),
 			s.up(good),
 			s.at(hostile, "endpoint_up 1"),
-			s.down(website.URL, "other"),
-			s.down(endless.URL, "other"),
+			s.down(website.URL, "not_etcd"),
+			s.down(endless.URL, "not_etcd"),
 			s.down(silent, "timeout"),
 			s.has(`cluster_members{role="voter"} 1`, "cluster_voters_healthy 1"),
 		)

@@ -296,55 +296,60 @@ func TestDefragmenting(t *testing.T) {
 	check(t, e.recovers(t, url))
 }
 
-// TestHash compares the data of two members in each of three clusters. One cluster is healthy, one
-// has a member that restarted after the compaction, and one has a member with a flipped bit on disk.
+// TestHash compares the data of two members in each of several clusters. A member may have restarted after the
+// compaction, and may have a flipped bit on disk.
 func TestHash(t *testing.T) {
 	t.Parallel()
+	clusters := map[string]struct {
+		version                       string
+		damaged, compacted, restarted bool
+	}{
+		"healthy":         {version: "3.6.16", compacted: true},
+		"damaged":         {version: "3.6.16", compacted: true, damaged: true},
+		"restarted":       {version: "3.6.16", compacted: true, restarted: true},
+		"never-compacted": {version: "3.6.16", damaged: true},
+		"old":             {version: "3.4.23", compacted: true}, // cannot hash the compacted revision
+	}
+
 	config := "clusters:\n"
-	labs := map[string]*lab.Lab{}
-	for _, name := range []string{"healthy", "restarted", "damaged"} {
-		l := startLab(t, lab.Options{Members: 2, TLS: lab.Plain, Version: "3.6.16"})
-		labs[name] = l
+	for name, c := range clusters {
+		l := startLab(t, lab.Options{Members: 2, TLS: lab.Plain, Version: c.version})
 		config += fmt.Sprintf("  - {name: %s, endpoints: [%s], keyspaces: []}\n", name, strings.Join(l.Endpoints(), ", "))
+		if name == "healthy" {
+			config += fmt.Sprintf("  - {name: partial, endpoints: [%s], keyspaces: []}\n", l.Endpoints()[0])
+		}
 		putKeys(t, l, "/hash/", 20)
 
 		member := l.Member(1)
-		if name == "damaged" {
+		if c.damaged {
 			must(t, member.Stop(t.Context()), member.AlterValue("/hash/0001"))
 			must(t, member.Restart(t.Context()), l.WaitReady(t.Context()))
 		}
-
-		// Members compute a hash when they compact.
-		client, err := l.Client()
-		must(t, err)
-		_, err = client.Compact(t.Context(), 20, clientv3.WithCompactPhysical())
-		must(t, err)
-
-		if name == "restarted" { // a restarted member forgets its compaction hash and computes a different hash
+		if c.compacted { // members compute a hash when they compact
+			client, err := l.Client()
+			must(t, err)
+			_, err = client.Compact(t.Context(), 20, clientv3.WithCompactPhysical())
+			must(t, err)
+		}
+		if c.restarted { // a restarted member forgets its compaction hash and computes a different hash
 			must(t, member.Restart(t.Context()), l.WaitReady(t.Context()))
 		}
 	}
 	e := startExporter(t, "--config.file="+writeConfig(t, config), "--collector.hash")
 
 	// The exporter compares hashes 30 seconds after it has seen a compaction.
-	restarted := labs["restarted"]
-	await(t, "the hashes are compared", func() error {
-		must(t, e.scrape(t, "/probe?cluster=restarted").has("cluster_hash_consistent none"))
-
-		err := errors.Join(
-			e.scrape(t, "/probe?cluster=healthy").has("cluster_hash_consistent 1", "cluster_hash_revision 20"),
-			e.scrape(t, "/probe?cluster=damaged").has("cluster_hash_consistent 0"),
-		)
-		if err != nil {
-			return err
+	for name, c := range clusters {
+		want := "cluster_hash_consistent 1"
+		if c.damaged {
+			want = "cluster_hash_consistent 0"
 		}
+		e.awaitSeries(t, name+" is compared", "/probe?cluster="+name, want, `exporter_collector_success{collector="hash"} 1`)
+	}
+	check(t,
+		e.scrape(t, "/probe?cluster=healthy").has("cluster_hash_revision 20"),
+		e.get(t, "/?cluster=damaged").has(http.StatusOK, "EtcdDataInconsistent"),
+	)
 
-		for _, m := range restarted.Members() {
-			if scrapeMember(t, restarted, m).sum(`grpc_server_started_total{grpc_method="HashKV"}`) == 0 {
-				return fmt.Errorf("%s has received no HashKV request", m.Name())
-			}
-		}
-		return nil
-	})
-	check(t, e.scrape(t, "/probe?cluster=restarted").has("cluster_hash_consistent none"))
+	e.awaitSeries(t, "a comparison that is impossible fails", "/probe?cluster=partial",
+		"cluster_hash_consistent none", `exporter_collector_success{collector="hash"} 0`)
 }

@@ -50,7 +50,6 @@ func TestExporterPerMember(t *testing.T) {
 			var errs []error
 			for i, e := range exporters {
 				want := []string{`keyspace_keys 5`, `exporter_collector_success{collector="keyspace"} 1`}
-				page := "this exporter, for member "
 				if i != chosen {
 					want = []string{
 						"keyspace_keys none",
@@ -58,14 +57,12 @@ func TestExporterPerMember(t *testing.T) {
 						`exporter_collector_success{collector="keyspace"} none`,
 						`exporter_collector_success{collector="hash"} none`,
 					}
-					page = "the exporter for member "
 				}
 
 				s := e.scrape(t, "/metrics")
 				errs = append(errs,
 					s.has(want...),
 					s.at(members[2].ClientURL(), "endpoint_up 1"),
-					e.get(t, "/").has(http.StatusOK, page+members[chosen].Name()),
 				)
 			}
 			return errors.Join(errs...)

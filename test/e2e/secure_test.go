@@ -5,8 +5,11 @@ package e2e
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -74,6 +77,16 @@ func TestCertificates(t *testing.T) {
 	must(t, err)
 	write(t, key, string(pair.Key[:100]))
 	check(t, e.recovers(t, good), e.logged(t.Context(), 1, "failed to read credentials", key))
+
+	// A file that would block its reader costs nothing either, and is reported.
+	must(t, os.Remove(key), syscall.Mkfifo(key, 0o600))
+	check(t,
+		e.recovers(t, good),
+		e.scrape(t, "/metrics").failing("tls"),
+		e.get(t, "/sd/native").has(http.StatusOK, good),
+		e.get(t, "/").has(http.StatusOK, "must be a regular file"),
+	)
+	must(t, os.Remove(key))
 
 	// The exporter picks up the new files without a reload.
 	must(t, pair.Write(cert, key))
@@ -163,8 +176,8 @@ func testAuth(t *testing.T, version string) {
 		s := e.scrape(t, "/probe?cluster="+cluster)
 		if version == "3.4.23" { // 3.4 requires authentication only for access to keys
 			return errors.Join(
-				s.at(url, "endpoint_up 1", `endpoint_healthy{check="serializable_read"} 0`),
-				s.has("cluster_voters_healthy 0"),
+				s.at(url, "endpoint_up 1", "endpoint_healthy none"),
+				s.has("cluster_has_quorum none", `exporter_collector_success{collector="health"} 0`),
 			)
 		}
 		return s.down(url, "auth")

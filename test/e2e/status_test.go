@@ -17,6 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/pki"
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
@@ -29,7 +30,7 @@ const (
 )
 
 // timeoutText matches the messages that a command prints when etcd or the exporter is too slow.
-var timeoutText = regexp.MustCompile(`down: timeout|timed out|not finished within|[Dd]eadline ?[Ee]xceeded|waiting for a CPU`)
+var timeoutText = regexp.MustCompile(`down: timeout|timed out|not finished|[Dd]eadline ?[Ee]xceeded|waiting for a CPU`)
 
 // runStatus runs the status command and returns its output. The command must exit with status want,
 // and its output must match every pattern. A run is retried only if it reports a timeout, which can
@@ -146,7 +147,31 @@ func TestStatus(t *testing.T) {
 
 	// With its only endpoint down, status cannot tell whether the other members are running.
 	must(t, l.Member(0).Kill())
-	runStatus(t, flags, exitCritical, "No endpoint is responding", "Quorum +unknown", "Largest +unknown")
+	runStatus(t, flags, exitCritical, "No endpoint is responding", "Quorum +unknown", "Largest +unknown", "--etcd.endpoints")
+}
+
+// TestStatusTLSMistakes checks that each of the usual mistakes names the flag that fixes it.
+func TestStatusTLSMistakes(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1})
+	plain := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	flags := flagsFor(l, l.Endpoints()...)
+	endpoint, ca, cert, key := flags[0], flags[1], flags[2], flags[3]
+
+	foreign, err := l.ForeignCA().Client(pki.Spec{CommonName: "stranger"})
+	dir := t.TempDir()
+	must(t, err, foreign.Write(dir+"/client.crt", dir+"/client.key"))
+
+	for advice, args := range map[string][]string{
+		`set\s+--etcd.ca-file`:                   {endpoint, cert, key},
+		`set\s+--etcd.cert-file`:                 {endpoint, ca},
+		`check\s+--etcd.cert-file`:               {endpoint, ca, "--etcd.cert-file=" + dir + "/client.crt", "--etcd.key-file=" + dir + "/client.key"},
+		`set\s+--etcd.server-name`:               {endpoint, ca, cert, key, "--etcd.server-name=other"},
+		`use\s+https://\s+in\s+--etcd.endpoints`: {strings.Replace(endpoint, "https", "http", 1)},
+		`use\s+http://\s+in\s+--etcd.endpoints`:  {"--etcd.endpoints=" + strings.Replace(plain.Endpoints()[0], "http", "https", 1)},
+	} {
+		runStatus(t, args, exitUnknown, advice, "Quorum +unknown")
+	}
 }
 
 // TestStatusLargeObjects stores a few large objects among many small objects and then adds old revisions.
@@ -267,7 +292,7 @@ func TestStatusConfigFile(t *testing.T) {
 	runStatus(t, []string{config, "--cluster=reader"}, exitHealthy, "3 keys under /registry/", "etcdops.yml")
 	runStatus(t, []string{config, "--cluster=nobody"}, exitUnknown,
 		"Largest +unknown: .*permission denied", "unknown under /registry/: .*permission denied")
-	runStatus(t, []string{config, "--cluster=slow", "--timeout=6s"}, exitUnknown, "local: did not finish within 6s")
+	runStatus(t, []string{config, "--cluster=slow", "--timeout=6s"}, exitUnknown, "local: the verification has not finished")
 	runStatus(t, []string{config}, exitUnknown, "--cluster")
 	runStatus(t, []string{config, "--cluster=broken"}, exitUnknown, "kubeadm_manifest")
 	runStatus(t, []string{config, "--cluster=typo"}, exitUnknown, `unknown cluster "typo".* and 93 more`)

@@ -198,21 +198,17 @@ func testOtherPorts(t *testing.T, l *lab.Lab, version string) {
 	}
 
 	wantQuota := fmt.Sprint(quota)
-	wantFailing := []string{"clock"}
 	if version < "3.6" { // before 3.6, Status does not include the quota
 		wantQuota = "none"
-		wantFailing = []string{"clock", "status"}
 	}
 
 	e = startExporter(t, flagsFor(l, l.Endpoints()...)...)
-	await(t, "the background clock sample has failed", func() error {
-		s := e.scrape(t, "/metrics")
-		must(t,
-			s.up(l.Endpoints()...),
-			s.at(l.Endpoints()[2], "endpoint_clock_skew_seconds none", "endpoint_db_quota_bytes "+wantQuota),
-		)
-		return s.failing(wantFailing...)
-	})
+	s := e.scrape(t, "/metrics")
+	check(t,
+		s.up(l.Endpoints()...),
+		s.at(l.Endpoints()[2], "endpoint_clock_skew_seconds none", "endpoint_db_quota_bytes "+wantQuota),
+		s.failing(),
+	)
 }
 
 // testCost measures the load that scrapes put on etcd by comparing etcd's own counters before and after
@@ -441,4 +437,8 @@ func TestClockSkew(t *testing.T) {
 		must(t, checkClocks(s, initialError)) // no scrape may lose an estimate
 		return checkClocks(s, 50*time.Millisecond)
 	})
+
+	// The median is the correct clock, so the other two differ from it.
+	text := runStatus(t, flagsFor(l, l.Endpoints()...), exitWarning, "EtcdClockSkew", l.Endpoints()[2]+": by at least")
+	check(t, containsNone(text, l.Endpoints()[0]+": by at least"))
 }

@@ -8,8 +8,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"math"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -20,6 +22,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdops/etcdops/internal/cli"
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/top"
 	"github.com/etcdops/etcdops/tools/lab"
 )
@@ -40,12 +44,14 @@ func TestAPIServerWriters(t *testing.T) {
 		written[manager] = a.startWriter(t, manager, fmt.Sprintf("map-%d", i), rate)
 	}
 
-	cluster := newEtcdCluster(t, w)
+	target := cli.Target{Flags: config.Default[config.Cluster](), Getenv: os.Getenv}
+	target.Flags.Endpoints = w.lab.Endpoints()
+	target.Flags.TLS = config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()}
 	options := top.Options{Prefix: "/registry/configmaps/shop/", Duration: 3 * time.Second, Rows: 10, Output: "json"}
 
 	for round := range 20 {
 		var out bytes.Buffer
-		shares := measureShares(written, func() { must(t, top.Run(t.Context(), cluster, options, &out)) })
+		shares := measureShares(written, func() { must(t, top.Run(t.Context(), target, options, &out, io.Discard)) })
 
 		var summary top.Summary
 		must(t, json.Unmarshal(out.Bytes(), &summary))

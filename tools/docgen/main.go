@@ -42,7 +42,7 @@ func run(args []string) error {
 
 	for name, text := range pages {
 		path := filepath.Join(args[0], name)
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil { //nolint:gosec // documentation is public
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			return err
 		}
 	}

@@ -366,7 +366,7 @@ func (l *Lab) RecoverSpace(ctx context.Context) error {
 	}
 
 	for _, m := range l.Members() {
-		if m.running() && !m.learner {
+		if m.Serves() && !m.learner {
 			if _, err := client.Defragment(ctx, m.clientURL); err != nil {
 				return fmt.Errorf("defragment %s: %w", m.name, err)
 			}
@@ -394,7 +394,7 @@ func (l *Lab) Disarm(ctx context.Context) error {
 func (l *Lab) waitForAlarmState(ctx context.Context, wantAlarm bool) error {
 	return l.poll(ctx, "wait for alarms", func() error {
 		for _, m := range l.Members() {
-			if !m.running() || m.learner {
+			if !m.Serves() || m.learner {
 				continue
 			}
 
@@ -442,5 +442,26 @@ func (m *Member) AlterValue(key string) error {
 			return revisions.Put(bytes.Clone(revision), changed)
 		}
 		return fmt.Errorf("key %s has no value", key)
+	})
+}
+
+// LoseRevisions deletes the newest n revisions, as a bug in etcd's crash recovery might. It edits the database file
+// directly, so the member must be stopped.
+func (m *Member) LoseRevisions(n int) error {
+	db, err := bbolt.Open(m.databasePath(), 0o600, &bbolt.Options{Timeout: 5 * time.Second, NoFreelistSync: true})
+	if err != nil {
+		return fmt.Errorf("delete revisions of member %s: %w", m.name, err)
+	}
+	defer db.Close()
+
+	return db.Update(func(tx *bbolt.Tx) error {
+		revisions := tx.Bucket([]byte("key"))
+		for range n {
+			newest, _ := revisions.Cursor().Last()
+			if err := revisions.Delete(newest); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }

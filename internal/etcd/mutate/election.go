@@ -97,7 +97,7 @@ func (e *Election) Run(ctx context.Context) {
 
 // run takes part in the election with a new client and a new lease.
 func (e *Election) run(ctx context.Context) error {
-	client, err := e.client.cluster.NewBalancedClient()
+	client, err := e.client.cluster.NewBalancedClient(ctx)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ type Lock struct {
 // seconds. TryLock returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace while the
 // NOSPACE alarm is active.
 func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
-	client, err := c.cluster.NewBalancedClient()
+	client, err := c.cluster.NewBalancedClient(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package app
+package server
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcdops/etcdops/collector"
@@ -59,7 +61,8 @@ type monitor struct {
 	etcd     *etcd.Cluster
 	scraper  *collector.Scraper
 	jobs     *collector.Jobs
-	requests sync.WaitGroup // HTTP requests that are using the monitor
+	last     atomic.Pointer[collector.Result] // for the status page; nil before the first scrape
+	requests sync.WaitGroup                   // HTTP requests that are using the monitor
 }
 
 func newClusters(o Options) *clusters {
@@ -148,7 +151,7 @@ func (c *clusters) logChanges(old, next map[string]cluster) {
 	for _, name := range slices.Sorted(maps.Keys(next)) {
 		before, existed := old[name]
 		after := next[name]
-		isNewErr := after.configErr != nil && after.configErr.Error() != errorText(before.configErr)
+		isNewErr := after.configErr != nil && fmt.Sprint(after.configErr) != fmt.Sprint(before.configErr)
 
 		switch {
 		case isNewErr && after.monitor == nil:
@@ -180,29 +183,22 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, erro
 	if err != nil {
 		return nil, err
 	}
-	client := etcd.NewCluster(cfg, log)
 
+	m := &monitor{config: cfg, etcd: etcd.NewCluster(cfg, log), jobs: collector.NewJobs(ctx)}
 	deps := collector.Deps{
-		Jobs:             collector.NewJobs(ctx),
-		Limits:           c.limits,
-		Cluster:          client,
-		DataDirs:         cfg.DataDirs,
-		WALDirs:          cfg.WALDirs,
-		CertificateFiles: cfg.WatchedCertificates(),
-		Keyspaces:        cfg.Keyspaces,
-		Backups:          backups,
-		Log:              log,
+		Jobs:      m.jobs,
+		Limits:    c.limits,
+		Cluster:   m.etcd,
+		OnResult:  func(result collector.Result) { m.last.Store(&result) },
+		Keyspaces: cfg.Keyspaces,
+		Backups:   backups,
+		Log:       log,
 	}
 	if cfg.ExporterPerMember {
 		deps.LocalEndpoint = cfg.LocalEndpoint()
 	}
 
-	m := &monitor{
-		config:  cfg,
-		etcd:    client,
-		jobs:    deps.Jobs,
-		scraper: collector.NewScraper(c.options.Collectors, deps),
-	}
+	m.scraper = collector.NewScraper(c.options.Collectors, deps)
 	m.jobs.Go(func(ctx context.Context) { m.scraper.Start(ctx, c.options.ScrapeTimeout) })
 	return m, nil
 }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package app implements etcd_exporter: its web server and status page, configuration reloading, and the
-// status, top, and report commands.
-package app
+// Package server runs etcd_exporter: its web server, status page, and configuration reloading.
+package server
 
 import (
 	"context"

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package app
+package cli
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 // maxListedClusters is the maximum number of cluster names in an error message.
@@ -23,9 +23,9 @@ type Target struct {
 	Getenv     func(string) string
 }
 
-// find returns the selected clusters and a description of where their endpoints came from. It returns an
+// Find returns the selected clusters and a description of where their endpoints came from. It returns an
 // error if no cluster matches, a matching cluster is invalid, or the number of matches exceeds limit.
-func (t Target) find(limit int) (found []config.Cluster, source string, err error) {
+func (t Target) Find(limit int) (found []config.Cluster, source string, err error) {
 	var cfg *config.Config
 	if t.ConfigFile != "" {
 		source = t.ConfigFile
@@ -55,7 +55,7 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 		}
 	}
 
-	configured := joinFirst(names, maxListedClusters)
+	configured := display.List(names, maxListedClusters)
 	switch {
 	case len(names) == 0:
 		return nil, "", fmt.Errorf("%s lists no clusters", source)
@@ -67,20 +67,10 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 	return found, source, nil
 }
 
-// completeCommand adds flags to an etcd_remediator command so that it acts on cluster c and not on some
-// other cluster. It returns "" if there is no command to suggest.
-func (t Target) completeCommand(command string, c config.Cluster, source string) string {
-	// With a configuration file, the snapshot command needs a writable store, which the file may not define.
-	mayFail := command == snapshotCommand && t.ConfigFile != ""
-	if command == "" || mayFail {
-		return ""
-	}
-
-	words := append(t.sudoPrefix(), command)
-	for _, flag := range t.clusterFlags(c, source) {
-		words = append(words, shellQuote(flag))
-	}
-	return strings.Join(words, " ")
+// Command returns a shell command that consists of words and the flags that make it act on cluster c, whose
+// endpoints came from source, and not on some other cluster.
+func (t Target) Command(c config.Cluster, source string, words ...string) string {
+	return display.Command(slices.Concat(t.sudoPrefix(), words, t.clusterFlags(c, source))...)
 }
 
 // clusterFlags returns the flags that select cluster c, whose endpoints came from source.
@@ -109,26 +99,4 @@ func (t Target) sudoPrefix() []string {
 		return []string{"sudo", "-E"} // -E preserves the credentials in the environment
 	}
 	return []string{"sudo"}
-}
-
-// plainWord matches arguments that need no quoting.
-var plainWord = regexp.MustCompile(`^[\w./:,=-]+$`)
-
-// shellQuote quotes an argument so that it can be pasted into a shell.
-func shellQuote(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-// firstN returns the first n items, or all items if there are fewer than n.
-func firstN[T any](items []T, n int) []T { return items[:min(len(items), n)] }
-
-// joinFirst joins the first n items and mentions how many more there are.
-func joinFirst(items []string, n int) string {
-	if len(items) <= n {
-		return strings.Join(items, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:n], ", "), len(items)-n)
 }

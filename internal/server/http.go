@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package app
+package server
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"log/slog"
@@ -17,9 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
-	"github.com/prometheus/common/version"
 
 	"github.com/etcdops/etcdops/collector"
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 // minTimeout is the shortest timeout that a scrape can request. Anything shorter would expire before etcd could
@@ -184,15 +183,13 @@ func (s *server) findCluster(w http.ResponseWriter, r *http.Request) (c cluster,
 
 // knownClusters returns the first few cluster names for an error message.
 func (s *server) knownClusters() string {
-	all := s.clusters.list()
+	const maxListed = 10
+
 	var names []string
-	for _, c := range firstN(all, maxListedClusters) {
+	for _, c := range s.clusters.list() {
 		names = append(names, c.name)
 	}
-	if len(all) > maxListedClusters {
-		names = append(names, fmt.Sprintf("and %d more (see /sd)", len(all)-maxListedClusters))
-	}
-	return cmp.Or(strings.Join(names, ", "), "none")
+	return cmp.Or(display.List(names, maxListed), "none")
 }
 
 // timeout returns the timeout that Prometheus sends, minus --scrape.timeout-offset. It falls back to
@@ -205,50 +202,4 @@ func (s *server) timeout(r *http.Request) time.Duration {
 		return s.options.ScrapeTimeout
 	}
 	return timeout
-}
-
-// statusPage shows the results of the last scrapes, either in detail for one cluster or as one row per
-// cluster. It sends no requests to etcd.
-func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
-	p := page{Version: version.Version, Now: time.Now(), IsFleet: s.clusters.singleName() == ""}
-	if s.options.Shard != (Shard{}) {
-		p.Shard = s.options.Shard.String()
-	}
-
-	shown := s.clusters.list()
-	p.IsList = p.IsFleet
-	if r.URL.Query().Has("cluster") {
-		c, release, ok := s.findCluster(w, r)
-		if !ok {
-			return
-		}
-		release() // the page only reads stored results, so the cluster need not stay open
-		shown = []cluster{c}
-		p.IsList = false
-	}
-
-	var scraped []scrapedCluster
-	for _, c := range shown {
-		entry := scrapedCluster{Name: c.name, Labels: c.labels, ConfigErr: c.configErr}
-		if c.monitor != nil {
-			entry.LastResults = c.monitor.scraper.Last()
-		}
-		scraped = append(scraped, entry)
-	}
-
-	var body bytes.Buffer
-	if err := p.write(&body, scraped); err != nil {
-		http.Error(w, "status page: "+err.Error(), http.StatusInternalServerError)
-		return
-	}
-
-	// Member names are untrusted. The template escapes them, and these headers are a second line of defense.
-	h := w.Header()
-	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy",
-		"default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "no-referrer")
-	h.Set("Cache-Control", "no-store")
-	_, _ = body.WriteTo(w)
 }

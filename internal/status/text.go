@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package app
+package status
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/etcd"
 )
 
 // These limits keep the text output to a single screen. They do not apply to the JSON output.
@@ -70,7 +71,7 @@ func (s *textBuilder) table(rows [][]string) {
 }
 
 // problem writes a problem with its details and next step.
-func (s *textBuilder) problem(p problemFacts) {
+func (s *textBuilder) problem(p Problem) {
 	s.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
 	for _, detail := range firstN(p.Details, maxShownItems) {
 		s.paragraph("  - ", detail)
@@ -79,7 +80,7 @@ func (s *textBuilder) problem(p problemFacts) {
 		s.paragraph("  - ", fmt.Sprintf("and %d more: see --output=json", more))
 	}
 
-	s.paragraph("  Next: ", p.Next)
+	s.paragraph("  Next: ", p.NextStep)
 	if p.Command != "" { // print the command verbatim so that it can be pasted
 		fmt.Fprintln(s, "  Run: ", p.Command)
 	}
@@ -87,146 +88,154 @@ func (s *textBuilder) problem(p problemFacts) {
 }
 
 // text formats the status for a terminal. Problems come last so that they stay visible on a small screen.
-func (s status) text() string {
+func (r *Report) text() string {
 	var out textBuilder
-	out.field("Cluster", s.Cluster+" is "+s.stateText())
-	out.field("Endpoints", s.sourceText())
+	out.field("Cluster", r.Cluster+" is "+r.stateText())
+	out.field("Endpoints", r.sourceText())
 
 	out.WriteString("\n")
-	out.table(s.memberRows())
+	out.table(memberTable(r.Rows()))
 
 	out.WriteString("\n")
-	out.field("Quorum", s.quorumText())
-	out.field("Alarms", s.alarmsText())
-	out.field("Known issues", s.issueTexts()...)
-	out.field("Certificates", s.certificateTexts()...)
-	out.field("Backups", s.backupTexts()...)
-	out.field("Largest", s.sizeTexts()...)
-	out.field("Large keys", s.objectTexts()...)
-	out.field("Key counts", s.countTexts()...)
+	out.field("Quorum", r.QuorumText())
+	out.field("Alarms", r.AlarmsText())
+	out.field("Known issues", r.issueTexts()...)
+	out.field("Certificates", r.certificateTexts()...)
+	out.field("Backups", r.backupTexts()...)
+	out.field("Largest", r.sizeTexts()...)
+	out.field("Large keys", r.objectTexts()...)
+	out.field("Key counts", r.countTexts()...)
 
-	for _, p := range s.Problems {
+	for _, p := range r.Problems {
 		out.WriteString("\n")
 		out.problem(p)
 	}
 	return out.String()
 }
 
-func (s status) stateText() string {
-	switch s.level {
-	case OK:
+func (r *Report) stateText() string {
+	switch r.State {
+	case Healthy:
 		return "healthy"
 	case Unknown:
 		return "in an unknown state: not everything could be checked"
 	default:
-		return fmt.Sprintf("in a %s state: %s", s.level, english.Plural(len(s.Problems), "problem", ""))
+		return fmt.Sprintf("in a %s state: %s", r.State, english.Plural(len(r.Problems), "problem", ""))
 	}
 }
 
 // sourceText lists the configured endpoints, their source, and the number of discovered endpoints.
-func (s status) sourceText() string {
+func (r *Report) sourceText() string {
 	var configured []string
-	for _, e := range s.Endpoints {
+	for _, e := range r.Endpoints {
 		if !e.Discovered {
 			configured = append(configured, e.URL)
 		}
 	}
 
-	text := fmt.Sprintf("%s (from %s)", joinFirst(configured, maxShownItems), s.Source)
-	if discovered := len(s.Endpoints) - len(configured); discovered > 0 {
+	text := fmt.Sprintf("%s (from %s)", display.List(configured, maxShownItems), r.Source)
+	if discovered := len(r.Endpoints) - len(configured); discovered > 0 {
 		text += fmt.Sprintf(", plus %d from the member list", discovered)
 	}
 	return text
 }
 
-// memberRows returns a header, a row per member, and a row per endpoint that belongs to no member.
-func (s status) memberRows() [][]string {
-	var rows [][]string
-	for _, m := range s.Members {
-		e := s.endpoint(m.Endpoint)
-		rows = append(rows, endpointRow(cmp.Or(m.Name, m.ID), memberState(m, e), e))
-	}
-	slices.SortFunc(rows, slices.Compare)
-
-	for _, url := range s.unmatchedURLs {
-		e := s.endpoint(url)
-		state := "up"
-		if !e.Up {
-			state = "no response: " + e.Failure
-		}
-		rows = append(rows, endpointRow("-", state, e))
-	}
-
-	header := []string{"MEMBER", "ENDPOINT", "STATE", "VERSION", "DB SIZE", "IN USE", "QUOTA"}
-	return slices.Insert(rows, 0, header)
+// Row is a line in the table of members.
+type Row struct {
+	Member   string // "-" for an endpoint that does not represent a member
+	State    string // such as "leader" or "down: refused"
+	Level    Level
+	Endpoint // the zero value if the member has no endpoint
 }
 
-// endpoint returns the endpoint with the given URL, or the zero value if there is none.
-func (s status) endpoint(url string) endpointFacts {
-	for _, e := range s.Endpoints {
-		if e.URL == url {
-			return e
+// Rows returns a row for each member, sorted by name, followed by a row for each remaining endpoint.
+func (r *Report) Rows() []Row {
+	var rows []Row
+	for _, m := range r.Members {
+		row := Row{Member: cmp.Or(m.Name, m.ID), Endpoint: r.endpoint(m.Endpoint)}
+		row.State, row.Level = memberState(m, row.Endpoint)
+		rows = append(rows, row)
+	}
+	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(a.Member, b.Member) })
+
+	for _, e := range r.Endpoints {
+		switch {
+		case slices.ContainsFunc(r.Members, func(m Member) bool { return m.Endpoint == e.URL }):
+		case e.Up:
+			rows = append(rows, Row{Member: "-", State: "up", Level: Unknown, Endpoint: e})
+		default:
+			rows = append(rows, Row{Member: "-", State: "no response: " + e.Failure, Level: Unknown, Endpoint: e})
 		}
 	}
-	return endpointFacts{}
+	return rows
 }
 
-// memberState returns the text for the STATE column. e is the zero value if the member has no endpoint.
-func memberState(m memberFacts, e endpointFacts) string {
+// memberState returns a member's Row.State and Row.Level. e is the zero value if the member has no endpoint.
+func memberState(m Member, e Endpoint) (string, Level) {
 	switch {
 	case m.Name == "": // a member gets its name when it first starts
-		return "never started"
-	case e.URL == "":
-		return "unknown"
-	case !e.Up && m.Healthy.Status == "unknown":
-		return "unknown: " + e.Failure
+		return "never started", Warning
+	case m.Healthy.Status == etcd.Unknown && e.Failure != "":
+		return "unknown: " + e.Failure, Unknown
+	case m.Healthy.Status == etcd.Unknown:
+		return "unknown", Unknown
 	case !e.Up:
-		return "down: " + e.Failure
-	case m.Healthy.Status == "unknown":
-		return "unknown"
-	case m.Healthy.Status == "no":
-		return "unhealthy"
+		return "down: " + e.Failure, Warning
+	case m.Healthy.Status == etcd.False:
+		return "unhealthy", Warning
 	case m.Learner:
-		return "learner"
+		return "learner", Healthy
 	case e.Status.LeaderID == m.ID:
-		return "leader"
+		return "leader", Healthy
 	default:
-		return "follower"
+		return "follower", Healthy
 	}
 }
 
-func endpointRow(member, state string, e endpointFacts) []string {
-	row := []string{member, cmp.Or(e.URL, "-"), state}
-	s := e.Status
-	if s == nil {
-		return append(row, "-", "-", "-", "-") // no version, size, space in use, or quota
+func memberTable(rows []Row) [][]string {
+	table := [][]string{{"MEMBER", "ENDPOINT", "STATE", "VERSION", "DB SIZE", "IN USE", "QUOTA"}}
+	for _, row := range rows {
+		response := []string{"-", "-", "-", "-"}
+		if s := row.Status; s != nil {
+			response = []string{s.Version, display.Size(s.DBSizeBytes), display.Size(s.DBInUseBytes), s.QuotaText()}
+		}
+		table = append(table, append([]string{row.Member, cmp.Or(row.URL, "-"), row.State}, response...))
 	}
-
-	quota := "unknown"
-	if s.DBQuotaBytes > 0 {
-		quota = fmt.Sprintf("%d%% of %s", 100*s.DBSizeBytes/s.DBQuotaBytes, display.Size(s.DBQuotaBytes))
-	}
-	return append(row, s.Version, display.Size(s.DBSizeBytes), display.Size(s.DBInUseBytes), quota)
+	return table
 }
 
-func (s status) quorumText() string {
+// QuotaText describes how much of the quota the database takes up.
+func (s *Response) QuotaText() string {
 	switch {
-	case s.Quorum.Status == "no":
-		return "lost: " + s.Quorum.Reason
-	case s.Quorum.Status != "yes":
-		return "unknown: " + s.Quorum.Reason
-	case s.FailureTolerance == nil:
+	case s.DBQuotaBytes < 0:
+		return "disabled"
+	case s.DBQuotaBytes == 0:
+		return "unknown: set metrics_urls" // before etcd 3.6, only /metrics has the quota
+	default:
+		return fmt.Sprintf("%d%% of %s", 100*s.DBSizeBytes/s.DBQuotaBytes, display.Size(s.DBQuotaBytes))
+	}
+}
+
+// QuorumText describes the quorum and the failure tolerance.
+func (r *Report) QuorumText() string {
+	switch {
+	case r.Quorum.Status == etcd.False:
+		return "lost: " + r.Quorum.Reason
+	case r.Quorum.Status != etcd.True:
+		return "unknown: " + r.Quorum.Reason
+	case r.FailureTolerance == nil:
 		return "yes, but the failure tolerance is unknown"
-	case *s.FailureTolerance == 0:
+	case *r.FailureTolerance == 0:
 		return "yes, but cannot tolerate any member failures"
 	default:
-		return "yes, can tolerate " + english.Plural(*s.FailureTolerance, "member failure", "")
+		return "yes, can tolerate " + english.Plural(*r.FailureTolerance, "member failure", "")
 	}
 }
 
-func (s status) alarmsText() string {
+// AlarmsText lists the alarms and their members.
+func (r *Report) AlarmsText() string {
 	var alarms []string
-	for _, a := range s.Alarms {
+	for _, a := range r.Alarms {
 		alarms = append(alarms, a.Alarm+" on "+cmp.Or(a.Member, a.MemberID))
 	}
 
@@ -234,19 +243,19 @@ func (s status) alarmsText() string {
 	case len(alarms) > 0:
 		slices.Sort(alarms)
 		return strings.Join(alarms, ", ")
-	case s.AlarmsError != "":
-		return "unknown: " + s.AlarmsError
+	case r.AlarmsError != "":
+		return "unknown: " + r.AlarmsError
 	default:
 		return "none"
 	}
 }
 
 // issueTexts lists the known issues of each etcd version in the cluster.
-func (s status) issueTexts() []string {
+func (r *Report) issueTexts() []string {
 	var texts []string
-	for _, e := range s.Endpoints {
+	for _, e := range r.Endpoints {
 		if e.Status != nil && len(e.Status.KnownIssues) > 0 {
-			issues := joinFirst(e.Status.KnownIssues, maxShownItems)
+			issues := display.List(e.Status.KnownIssues, maxShownItems)
 			texts = append(texts, fmt.Sprintf("%s in etcd %s, fixed in later releases", issues, e.Status.Version))
 		}
 	}
@@ -255,46 +264,46 @@ func (s status) issueTexts() []string {
 	return slices.Compact(texts)
 }
 
-func (s status) certificateTexts() []string {
-	if len(s.Certificates) == 0 {
+func (r *Report) certificateTexts() []string {
+	if len(r.Certificates) == 0 {
 		return []string{"none found"}
 	}
 
-	first := s.Certificates[0] // the certificates are sorted by expiration date
+	first := r.Certificates[0] // the certificates are sorted by expiration date
 	return []string{fmt.Sprintf("first expiry on %s (%s): %s certificate %s",
-		first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
+		first.NotAfter.Format(time.DateOnly), r.ago(first.NotAfter), first.Role, first.Subject)}
 }
 
-func (s status) backupTexts() []string {
-	if len(s.Backups) == 0 {
+func (r *Report) backupTexts() []string {
+	if len(r.Backups) == 0 {
 		return []string{"not checked: specify a store with --backup.path or in the configuration file"}
 	}
 
 	var texts []string
-	for _, store := range s.Backups {
-		texts = append(texts, store.Store+": "+s.newestBackupText(store))
+	for _, store := range r.Backups {
+		texts = append(texts, store.Name+": "+r.newestBackupText(store))
 	}
 	return texts
 }
 
-func (s status) newestBackupText(store storeFacts) string {
+func (r *Report) newestBackupText(store Store) string {
 	switch f := store.Newest; {
 	case store.Error != "":
 		return "unknown: " + store.Error
 	case f == nil:
 		return "no complete backup was found"
-	case f.Valid.Status == "yes":
-		return fmt.Sprintf("%s (%s) is valid", f.Name, s.ago(f.Time))
-	case f.Valid.Status == "no":
-		return fmt.Sprintf("%s (%s) is invalid", f.Name, s.ago(f.Time))
+	case f.Valid.Status == etcd.True:
+		return fmt.Sprintf("%s (%s) is valid", f.Name, r.ago(f.Time))
+	case f.Valid.Status == etcd.False:
+		return fmt.Sprintf("%s (%s) is invalid", f.Name, r.ago(f.Time))
 	default:
-		return fmt.Sprintf("%s (%s) has not been verified: %s", f.Name, s.ago(f.Time), f.Valid.Reason)
+		return fmt.Sprintf("%s (%s) has not been verified: %s", f.Name, r.ago(f.Time), f.Valid.Reason)
 	}
 }
 
 // sizeTexts describes the estimated size of the live keys and lists the largest key groups.
-func (s status) sizeTexts() []string {
-	e := s.Estimate
+func (r *Report) sizeTexts() []string {
+	e := r.Estimate
 	switch {
 	case e == nil:
 		return nil
@@ -305,7 +314,7 @@ func (s status) sizeTexts() []string {
 	var texts []string
 	if e.UnexplainedBytes > 0 {
 		texts = append(texts, fmt.Sprintf("about %s of the space in use is not live keys. Possible causes: %s",
-			display.Size(e.UnexplainedBytes), strings.Join(s.unexplainedCauses(), ", ")))
+			display.Size(e.UnexplainedBytes), strings.Join(r.unexplainedCauses(), ", ")))
 	}
 
 	keys := keysText(*e.Keys)
@@ -327,28 +336,28 @@ func (s status) sizeTexts() []string {
 
 // unexplainedCauses lists what may be taking up space besides live keys, starting with the likeliest cause.
 // Finding the actual cause requires a snapshot.
-func (s status) unexplainedCauses() []string {
+func (r *Report) unexplainedCauses() []string {
 	var likeliest string
 	switch {
-	case s.CompactRevision == nil:
+	case r.CompactRevision == nil:
 		likeliest = "old revisions"
-	case *s.CompactRevision >= s.Revision: // there are no old revisions
+	case *r.CompactRevision >= r.Revision: // there are no old revisions
 		likeliest = "partially filled pages"
 	default:
-		likeliest = fmt.Sprintf("old revisions (%s not yet compacted)", humanize.Comma(s.Revision-*s.CompactRevision))
+		likeliest = fmt.Sprintf("old revisions (%s not yet compacted)", humanize.Comma(r.Revision-*r.CompactRevision))
 	}
 
 	return []string{likeliest, "leases", "large values that were not sampled"}
 }
 
 // objectTexts lists the sampled keys that take up at least largeObjectBytes.
-func (s status) objectTexts() []string {
-	if s.Estimate == nil {
+func (r *Report) objectTexts() []string {
+	if r.Estimate == nil {
 		return nil
 	}
 
 	var texts []string
-	for _, object := range s.Estimate.Objects {
+	for _, object := range r.Estimate.Objects {
 		if object.Bytes >= largeObjectBytes {
 			texts = append(texts, display.Size(object.Bytes)+" "+object.Key)
 		}
@@ -357,9 +366,9 @@ func (s status) objectTexts() []string {
 }
 
 // countTexts lists the number of keys under each prefix, along with the largest groups.
-func (s status) countTexts() []string {
+func (r *Report) countTexts() []string {
 	var texts []string
-	for _, c := range s.KeyCounts {
+	for _, c := range r.KeyCounts {
 		if c.Hint != "" { // the hint explains why no keys were found, so it replaces the counts
 			return []string{c.Hint}
 		}
@@ -382,7 +391,7 @@ func (s status) countTexts() []string {
 	return texts
 }
 
-func (s status) ago(t time.Time) string { return relativeTime(t, s.Time) }
+func (r *Report) ago(t time.Time) string { return display.Ago(t, r.Time) }
 
 func keysText(n int64) string {
 	return humanize.Comma(n) + " " + english.PluralWord(int(n), "key", "")

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package app
+package status
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"io"
 	"regexp"
 	"runtime"
 	"slices"
-	"time"
+	"strings"
+	"unicode"
+	"unicode/utf16"
 
 	"github.com/prometheus/common/version"
 	"golang.org/x/sync/errgroup"
@@ -30,19 +34,18 @@ const (
 		"all other parts of keys, including prefixes, namespaces, and custom resources; fields whose value is unknown"
 )
 
-// report is the output of the report command. The output is meant to be published, so every field is copied
-// explicitly to keep private data out.
-type report struct {
-	Version  string          `json:"version"`
-	Platform string          `json:"platform"`
-	Contains string          `json:"contains"`
-	LeftOut  string          `json:"left_out"`
-	Clusters []clusterReport `json:"clusters"`
+// publicReports is the output of the report command.
+type publicReports struct {
+	Version  string         `json:"version"`
+	Platform string         `json:"platform"`
+	Contains string         `json:"contains"`
+	LeftOut  string         `json:"left_out"`
+	Clusters []publicReport `json:"clusters"`
 }
 
-type clusterReport struct {
-	clusterFacts
-	keyFacts
+// publicReport is a Report without private data.
+type publicReport struct {
+	*Report
 	BackupContents []backupContents `json:"backup_contents,omitempty"`
 }
 
@@ -59,31 +62,31 @@ type resourceUsage struct {
 	OldBytes int64  `json:"old_bytes"`
 }
 
-// Report inspects the target's clusters and writes the results as JSON that is safe to attach to a public
-// issue. The inspection ends after timeout. A cluster that is down does not cause an error.
-func Report(ctx context.Context, o Options, target Target, timeout time.Duration, out io.Writer) error {
-	found, source, err := target.find(maxReportClusters)
+// PrintPublic inspects the target's clusters and writes the results as JSON that is safe to attach to a public
+// issue. A cluster that is down does not cause an error.
+func PrintPublic(ctx context.Context, o Options, out io.Writer) error {
+	found, source, err := o.Target.Find(maxReportClusters)
 	if err != nil {
 		return err
 	}
 
-	r := report{
+	all := publicReports{
 		Version:  version.Info(),
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 		Contains: reportContains,
 		LeftOut:  reportLeavesOut,
-		Clusters: make([]clusterReport, len(found)),
+		Clusters: make([]publicReport, len(found)),
 	}
 
 	group, ctx := errgroup.WithContext(ctx)
 	for i, cfg := range found {
 		group.Go(func() error {
-			in, err := inspect(ctx, o, cfg, timeout)
+			r, err := inspect(ctx, o, cfg, source)
 			if err != nil {
 				return err
 			}
 
-			r.Clusters[i] = in.report(source)
+			all.Clusters[i] = redact(r)
 			return nil
 		})
 	}
@@ -91,29 +94,32 @@ func Report(ctx context.Context, o Options, target Target, timeout time.Duration
 		return err
 	}
 
-	return printJSON(out, r)
+	return printJSON(out, all)
 }
 
-// report returns the results of the inspection without any private data.
-func (in *inspection) report(source string) clusterReport {
-	r := clusterReport{clusterFacts: in.facts(source, time.Now()), keyFacts: publicKeyFacts(in.keyFacts())}
+// redact removes the private data from r. The parts that can contain keys are copied field by field, so that a new
+// field stays private by default.
+func redact(r *Report) publicReport {
+	public := publicReport{Report: r}
 
 	for i, p := range r.Problems {
-		r.Problems[i].Command = "" // the command would need flags that reveal user and file names
 		r.Problems[i].Details = redactBuckets(p.Details)
 	}
-
-	for i, b := range r.Backups {
-		r.Backups[i].Problems = redactBuckets(b.Problems)
+	for i, c := range r.KeyCounts {
+		r.KeyCounts[i] = publicKeyCount(c)
+	}
+	if r.Estimate != nil {
+		r.Estimate = publicEstimate(r.Estimate)
 	}
 
-	for _, s := range in.stores {
-		if s.Usage == nil {
+	for i, store := range r.Backups {
+		r.Backups[i].Problems = redactBuckets(store.Problems)
+		if store.Usage == nil {
 			continue
 		}
 
-		contents := backupContents{Store: s.config.Name, Resources: []resourceUsage{}}
-		byResource := s.Usage.Tables(maxListedGroups)[0]
+		contents := backupContents{Store: store.Name, Resources: []resourceUsage{}}
+		byResource := store.Usage.Tables(maxListedGroups)[0]
 		for _, row := range byResource.Rows {
 			contents.Resources = append(contents.Resources, resourceUsage{
 				Name:     publicName(row.Name),
@@ -122,39 +128,31 @@ func (in *inspection) report(source string) clusterReport {
 				OldBytes: row.OldBytes,
 			})
 		}
-		r.BackupContents = append(r.BackupContents, contents)
+		public.BackupContents = append(public.BackupContents, contents)
 	}
-	return r
+	return public
 }
 
-// publicKeyFacts returns a copy with private names redacted. Errors contain no keys, so they are kept.
-func publicKeyFacts(private keyFacts) keyFacts {
-	public := keyFacts{KeyCounts: []keyCountFacts{}}
-	for _, c := range private.KeyCounts {
-		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
+// publicKeyCount returns a copy with private names redacted. Errors contain no keys, so they are kept.
+func publicKeyCount(c KeyCount) KeyCount {
+	public := KeyCount{Prefix: publicName(c.Prefix), Keys: c.Keys, Time: c.Time, Hint: c.Hint, Error: c.Error}
 
-		// Group names are resource names only under the default Kubernetes prefixes. Elsewhere, even
-		// "secrets" may be a private name, such as a namespace.
-		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
-		for _, g := range c.Groups {
-			group := groupCount{Name: redacted, Keys: g.Keys}
-			if hasResources {
-				group.Name = publicName(g.Name)
-			}
-			count.Groups = append(count.Groups, group)
+	// Group names are resource names only under the default Kubernetes prefixes. Elsewhere, even
+	// "secrets" may be a private name, such as a namespace.
+	hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
+	for _, g := range c.Groups {
+		group := GroupCount{Name: redacted, Keys: g.Keys}
+		if hasResources {
+			group.Name = publicName(g.Name)
 		}
-		public.KeyCounts = append(public.KeyCounts, count)
-	}
-
-	if private.Estimate != nil {
-		public.Estimate = publicEstimate(private.Estimate)
+		public.Groups = append(public.Groups, group)
 	}
 	return public
 }
 
 // publicEstimate returns a copy that omits namespaces and individual keys and redacts private names.
-func publicEstimate(private *estimateFacts) *estimateFacts {
-	public := &estimateFacts{
+func publicEstimate(private *Estimate) *Estimate {
+	public := &Estimate{
 		Keys:             private.Keys,
 		Bytes:            private.Bytes,
 		UnexplainedBytes: private.UnexplainedBytes,
@@ -165,7 +163,7 @@ func publicEstimate(private *estimateFacts) *estimateFacts {
 	}
 
 	for _, g := range private.Groups {
-		public.Groups = append(public.Groups, groupSize{
+		public.Groups = append(public.Groups, GroupSize{
 			Resource: publicName(g.Resource),
 			Keys:     g.Keys,
 			Bytes:    g.Bytes,
@@ -196,4 +194,29 @@ func redactBuckets(messages []string) []string {
 		public = append(public, bucketName.ReplaceAllLiteralString(message, "bucket "+redacted))
 	}
 	return public
+}
+
+// printJSON prints indented JSON. Because a terminal might interpret invisible characters, printJSON escapes
+// them even where JSON does not require it.
+func printJSON(out io.Writer, value any) error {
+	encoded, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	var text strings.Builder
+	for _, r := range string(encoded) {
+		if r == '\n' || unicode.IsGraphic(r) {
+			text.WriteRune(r)
+			continue
+		}
+
+		// A JSON escape holds one UTF-16 code unit, so some characters need two escapes.
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&text, `\u%04x`, unit)
+		}
+	}
+
+	_, err = fmt.Fprintln(out, text.String())
+	return err
 }
