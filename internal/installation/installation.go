@@ -5,19 +5,30 @@
 package installation
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net"
+	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
 	"github.com/prometheus/common/config"
 
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-const retryInterval = 3 * time.Second
+const (
+	retryInterval   = 3 * time.Second
+	requestTimeout  = 15 * time.Second // a scrape of an unresponsive cluster takes 5s by default
+	maxResponseSize = 64 << 20
+)
 
 // Options holds the flags of the check-installation command.
 type Options struct {
@@ -45,53 +56,40 @@ func Check(ctx context.Context, o Options) error {
 	}
 }
 
-func (o Options) checkExporters(ctx context.Context) error {
-	var shards, shardedClusters int
+var (
+	// clusterSeries matches the series that an exporter has for each of its clusters.
+	clusterSeries = regexp.MustCompile(`(?m)^etcdops_exporter_cluster_config_valid\{name="([^"]+)"`)
+	// failingSeries matches the series that show that an exporter cannot do its job.
+	failingSeries = regexp.MustCompile(
+		`(?m)^etcdops_(endpoint_up|exporter_(collector_success|cluster_config_valid|config_last_reload_successful))\b.* 0$`)
+)
 
-	err := checkEach(ctx, "exporter", o.Exporters, o.ExporterClient, func(exporter server) error {
-		own, err := exporter.scrape(ctx, "/metrics")
+func (o Options) checkExporters(ctx context.Context) error {
+	clusters := 0 // a shard may be empty, as long as another one is not
+	err := checkEach(ctx, "exporter", o.Exporters, o.ExporterClient, func(get getFunc) error {
+		own, err := get("/metrics", "etcd_exporter_build_info")
 		if err != nil {
 			return err
 		}
 
-		// A shard may be empty, as long as another one is not.
-		clusters := own["etcdops_exporter_cluster_config_valid"]
-		if info := own["etcdops_exporter_shard_info"]; len(info) > 0 && info[0].Metric["shards"] != "1" {
-			shards++
-			shardedClusters += len(clusters)
-		} else if len(clusters) == 0 {
-			return errors.New("monitors no cluster")
-		}
-
-		for _, cluster := range clusters {
-			name := string(cluster.Metric["name"])
-			if err := o.checkCluster(ctx, exporter, name); err != nil {
-				return fmt.Errorf("cluster %s: %w", name, err)
+		for _, match := range clusterSeries.FindAllSubmatch(own, -1) {
+			clusters++
+			query := "?cluster=" + string(match[1])
+			_, err := get("/probe"+query, "etcdops_endpoint_up")
+			if o.MetricsOnly && errors.Is(err, errMissing) {
+				_, err = get("/native"+query, "etcd_server_has_leader")
+			}
+			if err != nil {
+				return err
 			}
 		}
-		return own.allOne("etcdops_exporter_config_last_reload_successful")
+		return nil
 	})
 
-	if err == nil && shards > 0 && shardedClusters == 0 {
-		return errors.New("no shard of the fleet monitors a cluster")
+	if err == nil && len(o.Exporters) > 0 && clusters == 0 {
+		return errors.New("no exporter monitors a cluster")
 	}
 	return err
-}
-
-func (o Options) checkCluster(ctx context.Context, exporter server, name string) error {
-	query := "?cluster=" + url.QueryEscape(name)
-	probe, err := exporter.scrape(ctx, "/probe"+query)
-	if err != nil {
-		return err
-	}
-	if err := probe.allOne("etcdops_exporter_cluster_config_valid"); err != nil {
-		return err
-	}
-
-	if o.MetricsOnly && len(probe["etcdops_endpoint_up"]) == 0 {
-		return exporter.serves(ctx, "/native"+query, "etcd_server_has_leader")
-	}
-	return probe.allOne("etcdops_endpoint_up", "etcdops_exporter_collector_success")
 }
 
 func (o Options) checkRemediators(ctx context.Context) error {
@@ -99,8 +97,9 @@ func (o Options) checkRemediators(ctx context.Context) error {
 		return nil
 	}
 
-	return checkEach(ctx, "remediator", []*url.URL{o.Remediator}, o.RemediatorClient, func(remediator server) error {
-		return remediator.serves(ctx, "/metrics", "etcd_remediator_build_info")
+	return checkEach(ctx, "remediator", []*url.URL{o.Remediator}, o.RemediatorClient, func(get getFunc) error {
+		_, err := get("/metrics", "etcd_remediator_build_info")
+		return err
 	})
 }
 
@@ -115,55 +114,102 @@ func (o Options) checkPrometheus(ctx context.Context) error {
 		query = "etcd_server_has_leader or apiserver_storage_size_bytes or apiserver_storage_db_total_size_in_bytes"
 	}
 
-	return checkEach(ctx, "Prometheus", []*url.URL{o.Prometheus}, config.HTTPClientConfig{}, func(prometheus server) error {
-		var response struct{ Data struct{ Result []any } }
-		if err := prometheus.getJSON(ctx, "/api/v1/query?limit=1&query="+url.QueryEscape(query), &response); err != nil {
-			return err
+	return checkEach(ctx, "Prometheus", []*url.URL{o.Prometheus}, config.HTTPClientConfig{}, func(get getFunc) error {
+		if _, err := get("/api/v1/query?limit=1&query="+url.QueryEscape(query), "__name__"); err != nil {
+			return fmt.Errorf("has no series of %s: %w", query, err)
 		}
-		if len(response.Data.Result) == 0 {
-			return fmt.Errorf("has no series of %s: check its targets", query)
+
+		rules, err := get("/api/v1/rules?type=alert", "Etcd")
+		if err != nil {
+			return fmt.Errorf("has no etcdops rules: %w", err)
 		}
-		return checkRules(ctx, prometheus)
+		return checkRules(rules)
 	})
 }
 
-func checkRules(ctx context.Context, prometheus server) error {
-	type rule struct {
-		Name, Health, LastError string
-		Alerts                  []struct{ Labels map[string]string } // pending or firing
-	}
+// checkRules fails unless the etcdops alerts in Prometheus's response are evaluated and see nothing missing.
+func checkRules(body []byte) error {
 	var response struct {
 		Data struct {
 			Groups []struct {
 				Name  string
-				Rules []rule
+				Rules []struct{ Name, Health, State string }
 			}
 		}
 	}
-	if err := prometheus.getJSON(ctx, "/api/v1/rules", &response); err != nil {
+	if err := json.Unmarshal(body, &response); err != nil {
 		return err
 	}
 
-	evaluated := 0
+	err := errors.New("has evaluated no etcdops rules: check that it loads them")
 	for _, group := range response.Data.Groups {
-		if !strings.HasPrefix(group.Name, "etcdops-") {
-			continue
-		}
-
 		for _, r := range group.Rules {
 			switch watchesMonitoring := r.Name == "EtcdMonitoringDegraded"; {
-			case r.Health == "ok" && watchesMonitoring && len(r.Alerts) > 0:
-				return fmt.Errorf("%s is pending or firing: %v", r.Name, r.Alerts[0].Labels)
-			case r.Health == "ok":
-				evaluated++
-			case r.Health == "err" || watchesMonitoring: // other rules may have intervals that are too long to wait for
-				return fmt.Errorf("the health of rule %s is %s %s", r.Name, r.Health, r.LastError)
+			case !strings.HasPrefix(group.Name, "etcdops-"):
+			case r.Health == "err" || (watchesMonitoring && r.State != "inactive"):
+				return fmt.Errorf("%s is %s, and its health is %s", r.Name, r.State, r.Health)
+			case r.Health == "ok": // other rules may have intervals that are too long to wait for
+				err = nil
 			}
 		}
 	}
+	return err
+}
 
-	if evaluated == 0 {
-		return errors.New("has evaluated no etcdops rules: check that it loads them")
+// getFunc fetches a path from one server. It fails unless the response contains evidence and has no failingSeries.
+type getFunc func(path, evidence string) ([]byte, error)
+
+var errMissing = errors.New("is missing")
+
+// checkEach calls check for every address that the host names of the services resolve to.
+func checkEach(ctx context.Context, kind string, services []*url.URL, cfg config.HTTPClientConfig, check func(getFunc) error) error {
+	var errs []error
+	for _, service := range services {
+		addresses, err := net.DefaultResolver.LookupHost(ctx, service.Hostname())
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", kind, err))
+		}
+
+		for _, address := range addresses {
+			dial := func(ctx context.Context, network, hostPort string) (net.Conn, error) {
+				_, port, _ := net.SplitHostPort(hostPort)
+				return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(address, port))
+			}
+
+			client, err := config.NewClientFromConfig(cfg, kind, config.WithDialContextFunc(dial), config.WithKeepAlivesDisabled())
+			if err == nil {
+				client.Timeout = requestTimeout
+				err = check(func(path, evidence string) ([]byte, error) { return get(ctx, client, service, path, evidence) })
+			}
+			if err != nil { // the message may quote a response
+				errs = append(errs, fmt.Errorf("%s %s (%s): %s", kind, service.Host, address, display.Printable(err.Error())))
+			}
+		}
 	}
-	return nil
+	return errors.Join(errs...)
+}
+
+func get(ctx context.Context, client *http.Client, service *url.URL, path, evidence string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(service.String(), "/")+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+
+	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponseSize))
+	switch {
+	case err != nil:
+		return nil, err
+	case response.StatusCode != http.StatusOK:
+		return nil, fmt.Errorf("%s: %s: %.200s", path, response.Status, body)
+	case failingSeries.Match(body):
+		return nil, fmt.Errorf("%s: %s; the exporter's log has the reason", path, failingSeries.Find(body))
+	case !bytes.Contains(body, []byte(evidence)):
+		return nil, fmt.Errorf("%s: %s %w", path, evidence, errMissing)
+	}
+	return body, nil
 }

@@ -67,7 +67,7 @@ func TestInstallationMetricsOnly(t *testing.T) {
 
 	installationPasses(t, forwarder, "--metrics-only")
 	installationFails(t, "etcdops_endpoint_up is missing", forwarder)
-	installationFails(t, "monitors no cluster", "--exporter="+metricsURL, "--metrics-only")
+	installationFails(t, "etcd_exporter_build_info is missing", "--exporter="+metricsURL, "--metrics-only")
 
 	must(t, l.Member(0).Kill())
 	installationFails(t, "502", forwarder, "--metrics-only")
@@ -85,7 +85,7 @@ func TestInstallationFleet(t *testing.T) {
 		shards = append(shards, e)
 		flags = append(flags, "--exporter="+e.URL)
 	}
-	installationFails(t, "no shard", flags...)
+	installationFails(t, "config_valid{", flags...)
 
 	setCluster := func(fields string) {
 		write(t, filepath.Join(filepath.Dir(file), "prod.yaml"), fmt.Sprintf("{name: prod, endpoints: [%q], %s}", l.Endpoints()[0], fields))
@@ -103,9 +103,14 @@ func TestInstallationFleet(t *testing.T) {
 	setCluster("discover: true")
 	installationPasses(t, flags...) // one shard is empty
 
+	results := []result{runExporter(t, "check-installation", "--wait=0s", flags[0]), runExporter(t, "check-installation", "--wait=0s", flags[1])}
+	if results[0].failedWith("no exporter monitors") != nil && results[1].failedWith("no exporter monitors") != nil {
+		t.Errorf("the empty shard passes by itself: %v", results)
+	}
+
 	must(t, os.Remove(file))
 	check(t, shards[0].reload(t).has(http.StatusInternalServerError))
-	installationFails(t, "reload_successful is 0", flags...)
+	installationFails(t, "reload_successful 0", flags...)
 }
 
 // TestInstallationWithAlerts checks a single member with Prometheus and a remediator.
@@ -124,7 +129,7 @@ func TestInstallationWithAlerts(t *testing.T) {
 	installationPasses(t, prometheus)
 
 	installationFails(t, "404", "--prometheus.url="+s.Exporter.URL)
-	installationFails(t, "has no etcd_remediator_build_info", "--remediator="+s.Exporter.URL)
+	installationFails(t, "etcd_remediator_build_info is missing", "--remediator="+s.Exporter.URL)
 
 	// Prometheus also sees that an exporter has failed to reload its configuration.
 	must(t, os.Remove(filepath.Join(s.Dir(), "etcdops.yml")))
