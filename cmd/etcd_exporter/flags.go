@@ -91,8 +91,6 @@ func (f *flags) addClusterFlags() {
 	f.options.Cluster = config.Default[config.Cluster]()
 	cli.AddEtcdFlags(f.flag, &f.options.Cluster)
 	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
-	f.app.GetFlag("etcd.discover").Help("Also connect to the other members in the member list. " +
-		"(default: off for serve, on for the other commands)")
 
 	f.flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+
 		"The path is also the value of the store label. Can be repeated. (default: none)").

@@ -15,15 +15,11 @@ import (
 // AddEtcdFlags declares each --etcd.* flag by calling the flag function. The parsed values are stored in c.
 // --etcd.endpoints has no default, and --etcd.discover defaults to the current value of c.Discover.
 func AddEtcdFlags(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
-	discoverDefault := "off"
-	if c.Discover {
-		discoverDefault = "on; disable with --no-etcd.discover"
-	}
-
 	flag("etcd.endpoints", "Comma-separated client URLs of the etcd members. "+
 		"As with etcdctl, HOST:PORT and Unix sockets are also accepted. Can be repeated.").
 		SetValue((*endpointList)(&c.Endpoints))
-	flag("etcd.discover", "Also connect to the client URLs in the member list. (default: "+discoverDefault+")").
+	flag("etcd.discover", "Also connect to the other members in the member list. "+
+		"(default: on, except for etcd_exporter serve, where it is off)").
 		Default(strconv.FormatBool(c.Discover)).BoolVar(&c.Discover)
 	flag("etcd.kubeadm-manifest", "Read the endpoint, CA and client certificate from kubeadm's static pod manifest, "+
 		"such as /etc/kubernetes/manifests/etcd.yaml. (default: none)").

@@ -34,7 +34,7 @@ type Cluster struct {
 	// `HOST:PORT`, or a socket such as `unix:///run/etcd.sock` or `unixs://NAME:PORT`. `HOST:PORT` and `unix:`
 	// endpoints use TLS if `tls` is set. Relative socket paths are resolved against the working directory.
 	Endpoints []string `yaml:"endpoints" type:"list of URLs"`
-	// Whether to also connect to the client URLs in etcd's member list.
+	// Whether to also connect to the other members, at the client URLs in etcd's member list.
 	Discover bool `yaml:"discover"`
 	// Networks to which the client and peer URLs in etcd's member list must belong. URLs outside these networks are
 	// not contacted unless they are listed in `endpoints`. An empty list allows any network.

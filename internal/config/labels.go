@@ -13,7 +13,7 @@ import (
 // a label with such a name, Prometheus would rename the metric's label to exported_NAME and break the rules.
 const usedLabels = `cluster instance job via
 	alarm check client_urls cluster_id code collector disk group issue learner member member_id method name of peer_urls
-	phase prefix reason resource role severity shard shards storage_version store subject url version writer
+	phase prefix reason resource role severity shard shards storage_version store subject url version
 	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
 	action alertname etcd_job host peer source`
 
