@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -80,9 +79,7 @@ func (f *flags) loadConfig() (cfg *config.Config, source string, err error) {
 
 func (f *flags) printReport(report *remediate.Report, sawPlan bool) error {
 	if f.output == "json" {
-		encoder := json.NewEncoder(f.stdout)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(report)
+		return display.JSON(f.stdout, report)
 	}
 
 	if !sawPlan {

@@ -4,11 +4,14 @@
 package display
 
 import (
+	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf16"
 
 	"github.com/dustin/go-humanize"
 )
@@ -94,4 +97,29 @@ func Command(words ...string) string {
 		quoted = append(quoted, word)
 	}
 	return strings.Join(quoted, " ")
+}
+
+// JSON prints indented JSON. Because a terminal might interpret invisible characters, JSON escapes
+// them even where JSON does not require it.
+func JSON(out io.Writer, value any) error {
+	encoded, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	var text strings.Builder
+	for _, r := range string(encoded) {
+		if r == '\n' || unicode.IsGraphic(r) {
+			text.WriteRune(r)
+			continue
+		}
+
+		// A JSON escape holds one UTF-16 code unit, so some characters need two escapes.
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&text, `\u%04x`, unit)
+		}
+	}
+
+	_, err = fmt.Fprintln(out, text.String())
+	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/timeutil"
@@ -54,7 +55,7 @@ func Print(ctx context.Context, o Options, output string, out io.Writer) (Level,
 	}
 
 	if output == "json" {
-		return r.State, printJSON(out, r)
+		return r.State, display.JSON(out, r)
 	}
 	_, err = io.WriteString(out, r.text())
 	return r.State, err

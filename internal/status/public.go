@@ -4,19 +4,15 @@ package status
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"io"
 	"regexp"
 	"runtime"
 	"slices"
-	"strings"
-	"unicode"
-	"unicode/utf16"
 
 	"github.com/prometheus/common/version"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
@@ -94,7 +90,7 @@ func PrintPublic(ctx context.Context, o Options, out io.Writer) error {
 		return err
 	}
 
-	return printJSON(out, all)
+	return display.JSON(out, all)
 }
 
 // redact removes the private data from r. The parts that can contain keys are copied field by field, so that a new
@@ -194,29 +190,4 @@ func redactBuckets(messages []string) []string {
 		public = append(public, bucketName.ReplaceAllLiteralString(message, "bucket "+redacted))
 	}
 	return public
-}
-
-// printJSON prints indented JSON. Because a terminal might interpret invisible characters, printJSON escapes
-// them even where JSON does not require it.
-func printJSON(out io.Writer, value any) error {
-	encoded, err := json.MarshalIndent(value, "", "  ")
-	if err != nil {
-		return err
-	}
-
-	var text strings.Builder
-	for _, r := range string(encoded) {
-		if r == '\n' || unicode.IsGraphic(r) {
-			text.WriteRune(r)
-			continue
-		}
-
-		// A JSON escape holds one UTF-16 code unit, so some characters need two escapes.
-		for _, unit := range utf16.AppendRune(nil, r) {
-			fmt.Fprintf(&text, `\u%04x`, unit)
-		}
-	}
-
-	_, err = fmt.Fprintln(out, text.String())
-	return err
 }

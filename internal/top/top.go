@@ -14,7 +14,6 @@ package top
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +22,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/cli"
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
@@ -60,9 +60,7 @@ func run(ctx context.Context, choose chooseFunc, opts Options, out io.Writer) er
 	}
 
 	if opts.Output == "json" {
-		encoder := json.NewEncoder(out)
-		encoder.SetIndent("", "  ")
-		return errors.Join(watchErr, encoder.Encode(summary))
+		return errors.Join(watchErr, display.JSON(out, summary))
 	}
 
 	_, err := io.WriteString(out, formatSummary(summary))

@@ -6,7 +6,6 @@ package verifysnapshot
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -107,9 +106,7 @@ func Run(ctx context.Context, files []string, output string, contents bool, out,
 	}
 
 	if output == "json" {
-		encoder := json.NewEncoder(out)
-		encoder.SetIndent("", "  ")
-		return valid, encoder.Encode(results)
+		return valid, display.JSON(out, results)
 	}
 
 	if err := writeResults(out, results); err != nil {
