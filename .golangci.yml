@@ -88,7 +88,7 @@ linters:
           deny:
             - {pkg: github.com/etcdops/etcdops, desc: the exporter imports only collector and internal packages}
         internal:
-          files: ["${config-path}/internal/**", "!${config-path}/internal/{server,status}/**"]
+          files: ["${config-path}/internal/**", "!${config-path}/internal/{server,status}/**", "!$test"]
           list-mode: lax
           allow: [github.com/etcdops/etcdops/internal]
           deny:

@@ -22,7 +22,6 @@ import (
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
@@ -99,13 +98,15 @@ func TestHostileLabels(t *testing.T) {
 	texts := []string{"", "\x00", "\xff", "\xed\xa0\x80", "line\nfeed", `quote"} 1`, strings.Repeat("\xf0", 1000)}
 
 	for _, text := range texts {
-		o := etcdtest.Cluster(2)
-		o.Endpoints[0].Status.Version = text
-		list := o.Endpoints[0].MemberList
-		list.Members = append(list.Members,
-			etcd.Member{ID: 1, Name: text, PeerURLs: []string{text, text}},
-			etcd.Member{ID: 2, Name: text + "\xff"},
-		)
+		o := &etcd.Observation{Endpoints: []etcd.EndpointState{{
+			Endpoint: etcd.Endpoint{URL: "https://m1:2379"},
+			Status:   etcd.Status{ClusterID: 1, MemberID: 1, Version: text, DBQuota: 1},
+			MemberList: &etcd.MemberList{Members: []etcd.Member{
+				{ID: 1, Name: "m1"},
+				{ID: 1, Name: text, PeerURLs: []string{text, text}},
+				{ID: 2, Name: text + "\xff"},
+			}},
+		}}}
 		o.DeriveMembers(nil, nil)
 		o.Alarms = []etcd.Alarm{
 			{MemberID: 1, Type: text},

@@ -10,7 +10,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 )
 
 func TestSurvivors(t *testing.T) {
@@ -52,7 +51,7 @@ func TestSurvivors(t *testing.T) {
 				e[0].Status.Revision += 100
 				e[0].MemberList = &etcd.MemberList{Members: e[0].MemberList.Members[:1]}
 				e[0].ReadErr = nil
-				etcdtest.Fail(&e[1], etcd.ReasonRefused)
+				fail(&e[1], etcd.ReasonRefused)
 			},
 			want: []int{2},
 		},
@@ -66,7 +65,7 @@ func TestSurvivors(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := etcdtest.Cluster(3)
+			o := healthyCluster(3)
 			for i := range o.Endpoints {
 				o.Endpoints[i].ReadErr = context.DeadlineExceeded
 			}

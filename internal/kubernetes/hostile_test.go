@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 )
 
 // nestedMessage returns protobuf in which each level holds the next level, followed by a byte that is not a tag.

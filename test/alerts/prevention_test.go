@@ -17,8 +17,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 

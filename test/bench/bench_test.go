@@ -31,9 +31,9 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/tools/lab"
 	"github.com/etcdops/etcdops/tools/lab/etcdbin"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 

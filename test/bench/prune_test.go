@@ -18,9 +18,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 )
 
 // BenchmarkPrune deletes a tenth of the old events in 10,000 namespaces while one client writes 200

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 )
 
 const (

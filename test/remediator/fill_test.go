@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/tools/lab"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 )
 
 // reportsPrefix is the key prefix of a custom resource, which the remediator must never delete.

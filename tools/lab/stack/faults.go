@@ -15,7 +15,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
-	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/tools/lab/kubernetestest"
 )
 
 const (
