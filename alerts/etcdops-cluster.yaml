@@ -36,13 +36,13 @@ groups:
           severity: "critical"
       - alert: "EtcdDataInconsistent"
         annotations:
-          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have inconsistent data{{ with $labels.member }} (CORRUPT alarm or missing revisions on {{ . }}){{ end }}."
+          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have inconsistent data{{ with $labels.member }} (CORRUPT alarm or diverged revision on {{ . }}){{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
           summary: "etcd members have inconsistent data."
         expr: |
           max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
           or
-          group by (cluster, member) (last_over_time(etcdops_member_missing_revisions[5m]) > 0)
+          group by (cluster, member) (last_over_time(etcdops_member_diverged_revisions[5m]) > 0)
           or
           min by (cluster) (
             last_over_time(etcdops_cluster_hash_consistent[1h])

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -144,10 +145,10 @@ func (h *hashChecker) check(ctx context.Context) time.Duration {
 	return hashPollInterval
 }
 
-// commonRevision returns the newest revision that every responding member has.
+// commonRevision returns the newest revision that every healthy voter has.
 func commonRevision(o *etcd.Observation) int64 {
 	revision := o.Revision()
-	for _, m := range o.MembersForReads() {
+	for _, m := range o.HealthyVoters() {
 		revision = min(revision, m.Status.Revision)
 	}
 	return revision
@@ -166,7 +167,7 @@ func (h *hashChecker) compare(ctx context.Context, o *etcd.Observation, revision
 	var errs []error
 	for _, m := range o.MembersForReads() {
 		client := h.cluster.Client(m.URL)
-		if m.Learner || client == nil {
+		if m.Learner || client == nil || m.Status.Revision < revision { // a member that is cut off stays behind
 			continue
 		}
 
@@ -179,7 +180,7 @@ func (h *hashChecker) compare(ctx context.Context, o *etcd.Observation, revision
 
 	consistent, allComparable := compareHashes(hashes)
 	hasEnoughHashes := len(hashes) >= min(len(o.Voters()), 2)
-	_, seesAllVoters := o.FailureTolerance()
+	lacksEndpoints := len(o.Members) == 0 || slices.ContainsFunc(o.Voters(), func(m etcd.MemberState) bool { return m.URL == "" })
 
 	switch {
 	case !consistent:
@@ -190,7 +191,7 @@ func (h *hashChecker) compare(ctx context.Context, o *etcd.Observation, revision
 		return nil, errIncomparable
 	case hasEnoughHashes && len(o.Members) > 0:
 		return &HashResult{Consistent: true, Revision: revision, Time: time.Now()}, nil
-	case !seesAllVoters:
+	case lacksEndpoints:
 		return nil, errors.New("cannot compare the hashes without endpoints for the other voters: enable discovery")
 	default:
 		return nil, nil

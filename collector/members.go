@@ -38,15 +38,15 @@ var (
 	)
 	memberHealthy = gauge(
 		"member_healthy",
-		"Whether the voter completed a linearizable read and lacks no revisions. The value is 0 if the voter has never "+
+		"Whether the voter completed a linearizable read and has not diverged. The value is 0 if the voter has never "+
 			"started. Absent if the exporter has no endpoint for the voter, cannot connect or log in, or fails to reach "+
 			"more voters than the cluster's quorum allows to be down.",
 		"member_id", "member",
 	)
-	memberMissingRevisions = gauge(
-		"member_missing_revisions",
-		"Lower bound for how many revisions fewer than another member the member has after applying the same raft "+
-			"entries. A value above 0 means that the members have different data. Lag does not count. Absent unless "+
+	memberDivergedRevisions = gauge(
+		"member_diverged_revisions",
+		"Lower bound for how far the member's revision is from the other members' after applying the same raft "+
+			"entries. A value above 0 means that the member has different data. Lag does not count. Absent unless "+
 			"this member and at least one other are responding.",
 		"member_id", "member",
 	)
@@ -107,7 +107,7 @@ func membersCollector() Spec {
 			memberInfo,
 			memberStarted,
 			memberHealthy,
-			memberMissingRevisions,
+			memberDivergedRevisions,
 			clusterVotersHealthy,
 			clusterQuorumSize,
 			clusterHasQuorum,
@@ -160,7 +160,7 @@ func addMembers(o *etcd.Observation, out *Output) {
 		}
 
 		if m.Up() && canCompare {
-			out.Add(memberMissingRevisions, float64(m.MissingRevisions), id, m.Name)
+			out.Add(memberDivergedRevisions, float64(m.DivergedRevisions), id, m.Name)
 		}
 		if m.Learner {
 			learners++
@@ -205,13 +205,11 @@ func addQuorum(o *etcd.Observation, out *Output) {
 // addViews adds the metrics that show whether the voters agree with each other.
 func addViews(o *etcd.Observation, out *Output) {
 	for _, property := range []string{etcd.ViewMembership, etcd.ViewLeader, etcd.ViewClusterID} {
-		distinct := map[string]bool{}
 		for url, view := range o.Views(property) {
-			distinct[view] = true
 			checksum := crc32.ChecksumIEEE([]byte(view))
 			out.Add(endpointView, float64(checksum), url, property)
 		}
 
-		out.Add(clusterViews, float64(len(distinct)), property)
+		out.Add(clusterViews, float64(len(o.DistinctViews(property))), property)
 	}
 }

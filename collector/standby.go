@@ -24,8 +24,7 @@ func selectActiveExporter(o *etcd.Observation, localURL string) activeExporter {
 	for _, m := range o.Voters() {
 		// Do not fail over if the member is merely busy, because another exporter would have to count
 		// all keys from scratch.
-		isAlive := m.Up() || m.Stalled || m.FailureReason == etcd.ReasonDefragmenting
-		if !isAlive {
+		if !m.IsRunning() {
 			continue
 		}
 

@@ -303,9 +303,9 @@ func TestDefragmentationDetection(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
 			e := c.Observe(ctx, test.options).Endpoints[0]
-			if e.FailureReason != test.want || e.Defragmenting() != test.wantDefragmenting || c.wasDown(e.URL) {
+			if e.FailureReason != test.want || e.Defragmenting() != test.wantDefragmenting || c.lastOutcome[e.URL].isDown {
 				t.Errorf("got reason %q, defragmenting %t, and down %t; want %q, %t, and false",
-					e.FailureReason, e.Defragmenting(), c.wasDown(e.URL), test.want, test.wantDefragmenting)
+					e.FailureReason, e.Defragmenting(), c.lastOutcome[e.URL].isDown, test.want, test.wantDefragmenting)
 			}
 
 			server.set(func() { server.hook = nil })

@@ -34,14 +34,19 @@ type Cluster struct {
 	// Results of earlier observations.
 	lastList         *MemberList               // nil until a member list has been received
 	lastMember       map[string]uint64         // ID of the member that last responded, by endpoint URL
-	lastFailure      map[string]Reason         // by endpoint URL; empty if the endpoint was up
-	wasStalled       map[string]bool           // EndpointState.Stalled, by endpoint URL
-	readFailed       map[string]bool           // up, but without a linearizable read, by endpoint URL
+	lastOutcome      map[string]outcome        // by endpoint URL
 	isLoadBalancer   map[string]bool           // different members have responded, by endpoint URL
-	missingRevisions map[uint64]int64          // confirmed by compareRevisions, by member ID
+	revisionLeads    map[memberPair]int64      // the last result of compareRevisions
 	errorCounts      map[RPCErrorKey]uint64    // unexpected failures since startup
 	peerCertificates map[string]*cached[chain] // by peer URL
 	compaction       compaction
+}
+
+// outcome is how an endpoint responded in an observation.
+type outcome struct {
+	failure    Reason // empty if the endpoint was up
+	isDown     bool   // not merely stalled or being defragmented
+	readFailed bool   // up, but without a linearizable read
 }
 
 // NewCluster returns a cluster with the configured endpoints. It does not connect yet. If a certificate or
@@ -54,11 +59,8 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 		clients:          map[string]*Client{},
 		loggedRefusals:   map[string]bool{},
 		lastMember:       map[string]uint64{},
-		lastFailure:      map[string]Reason{},
-		wasStalled:       map[string]bool{},
-		readFailed:       map[string]bool{},
+		lastOutcome:      map[string]outcome{},
 		isLoadBalancer:   map[string]bool{},
-		missingRevisions: map[uint64]int64{},
 		errorCounts:      map[RPCErrorKey]uint64{},
 		peerCertificates: map[string]*cached[chain]{},
 	}

@@ -92,9 +92,7 @@ func (c *Cluster) removeEndpoint(endpoint string) {
 	c.clients[endpoint].Close()
 	delete(c.clients, endpoint)
 	delete(c.lastMember, endpoint)
-	delete(c.lastFailure, endpoint)
-	delete(c.wasStalled, endpoint)
-	delete(c.readFailed, endpoint)
+	delete(c.lastOutcome, endpoint)
 	delete(c.isLoadBalancer, endpoint)
 }
 

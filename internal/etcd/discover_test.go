@@ -206,14 +206,14 @@ func TestDiscoverAddsAndRemovesEndpoints(t *testing.T) {
 		t.Error("the client of an unchanged endpoint was replaced")
 	}
 
-	c.lastFailure["http://10.0.0.2:2379"] = ReasonOther
+	c.lastOutcome["http://10.0.0.2:2379"] = outcome{failure: ReasonOther}
 	c.lastMember["http://10.0.0.2:2379"] = 1
 	c.discover(list("http://10.0.0.4:2379"))
 	if c.Client("http://10.0.0.2:2379") != nil || c.Client("http://10.0.0.1:2379") == nil {
 		t.Error("discovery must drop removed endpoints and keep configured endpoints")
 	}
-	if len(c.lastMember)+len(c.lastFailure) != 0 {
-		t.Errorf("state of removed endpoints was kept: %v %v", c.lastMember, c.lastFailure)
+	if len(c.lastMember)+len(c.lastOutcome) != 0 {
+		t.Errorf("state of removed endpoints was kept: %v %v", c.lastMember, c.lastOutcome)
 	}
 	if _, err := kept.Status(t.Context()); !errors.Is(err, errClosed) {
 		t.Errorf("Status of a removed endpoint: got %v, want %v", err, errClosed)

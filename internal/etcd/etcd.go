@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcdops/etcdops/internal/config"
 )
 
@@ -107,16 +109,7 @@ func PrefixSpan(prefix string) Span {
 		return Span{From: NoEnd, To: NoEnd} // "\x00" is also the lowest possible key
 	}
 
-	// The upper bound is the prefix with its last byte incremented. Trailing 0xff bytes cannot be
-	// incremented, so they are dropped.
-	end := []byte(prefix)
-	for i := len(end) - 1; i >= 0; i-- {
-		if end[i] < 0xff {
-			end[i]++
-			return Span{From: []byte(prefix), To: end[:i+1]}
-		}
-	}
-	return Span{From: []byte(prefix), To: NoEnd}
+	return Span{From: []byte(prefix), To: []byte(clientv3.GetPrefixRangeEnd(prefix))}
 }
 
 // RangeRequest is a serializable read, which a member serves from its local data. Keep spans short:

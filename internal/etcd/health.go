@@ -58,15 +58,15 @@ func (e *EndpointState) Serves(readErr error) Condition {
 }
 
 // Healthy checks whether the member is serving the cluster's data. A voter must complete a linearizable read,
-// whereas a learner only has to respond to Status. A member that has lost revisions is not healthy.
+// whereas a learner only has to respond to Status. A member whose data has diverged is not healthy.
 func (m *MemberState) Healthy() Condition {
 	switch {
 	case !m.Started():
 		return Condition{Status: False, Reason: errNeverStarted.Error()}
 	case m.URL == "":
 		return Condition{Status: Unknown, Reason: errNoEndpoint.Error()}
-	case m.MissingRevisions > 0:
-		reason := fmt.Sprintf("its revision is at least %d below another member's at the same raft index", m.MissingRevisions)
+	case m.DivergedRevisions > 0:
+		reason := fmt.Sprintf("its revision differs from the others' by at least %d at the same raft index", m.DivergedRevisions)
 		return Condition{Status: False, Reason: reason}
 	case m.Learner:
 		return m.Serves(nil)
@@ -78,9 +78,7 @@ func (m *MemberState) Healthy() Condition {
 // markDoubtfulFailures finds the failures that cannot be blamed on the members, even though they look like
 // those of a member that is down.
 func (o *Observation) markDoubtfulFailures() {
-	isSilent := func(e *EndpointState) bool {
-		return !e.Up() && !e.Stalled && e.FailureReason != ReasonDefragmenting && !e.StateUnknown()
-	}
+	isSilent := func(e *EndpointState) bool { return !e.IsRunning() && !e.StateUnknown() }
 
 	// If more voters seem to be down than a quorum allows, some of them are running. A firewall or a wrong
 	// client URL keeps this process from reaching them, and there is no telling which they are.
@@ -151,6 +149,24 @@ func (o *Observation) HasQuorum() Condition {
 	return Condition{Status: Unknown, Reason: fmt.Sprintf("%d of %d voters cannot be checked", voters-unhealthy, voters)}
 }
 
+// Unavailable detects an outage in which no endpoint responds to Status, but HasQuorum lacks the evidence to
+// call the quorum lost. It returns what is known about that outage, or "" if there is none.
+func (o *Observation) Unavailable() (reason string) {
+	if o.AnyUp() {
+		return ""
+	}
+
+	for _, e := range o.Endpoints {
+		switch {
+		case e.Stalled && IsLoginTimeout(e.StatusErr): // logging in requires a quorum
+			return e.URL + " is running, but logins are timing out, which suggests that quorum is lost"
+		case len(o.Members) == 0 && e.Serves(nil).Status == False:
+			reason = "the member list is unknown, so members at other addresses may still have a quorum"
+		}
+	}
+	return reason
+}
+
 // HasLeader checks whether the cluster has a leader. A member without a leader may just be cut off, so the
 // result is False only if quorum is lost as well.
 func (o *Observation) HasLeader() Condition {
@@ -190,7 +206,7 @@ func (o *Observation) Survivors() []MemberState {
 // with the fastest, and then the leader, which already has the highest load. The remaining members can serve
 // only serializable reads, and are ordered by how new their data is.
 func (o *Observation) MembersForReads() []MemberState {
-	isCurrent := func(m MemberState) bool { return m.ReadErr == nil && m.MissingRevisions == 0 }
+	isCurrent := func(m MemberState) bool { return m.ReadErr == nil && m.DivergedRevisions == 0 }
 	isFollower := func(m MemberState) bool { return m.Status.Leader != m.ID }
 
 	// Start from the endpoints, because a member list is not always available. Learners, for example, return none.

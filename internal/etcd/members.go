@@ -160,18 +160,8 @@ func newMemberState(m Member, e *EndpointState) MemberState {
 // The criteria, in order of priority, are that the endpoint is up, passed the linearizable read, and is
 // configured rather than discovered.
 func endpointOf(m Member, endpoints []EndpointState, lastMember map[string]uint64) *EndpointState {
-	// Each criterion outweighs all the later criteria combined.
-	rank := func(e *EndpointState) (score int) {
-		if e.Up() {
-			score += 4
-		}
-		if e.ReadErr == nil {
-			score += 2
-		}
-		if !e.Discovered {
-			score++
-		}
-		return score
+	compare := func(a, b *EndpointState) int {
+		return cmp.Or(trueFirst(a.Up(), b.Up()), trueFirst(a.ReadErr == nil, b.ReadErr == nil), trueFirst(!a.Discovered, !b.Discovered))
 	}
 
 	var best *EndpointState
@@ -180,7 +170,7 @@ func endpointOf(m Member, endpoints []EndpointState, lastMember map[string]uint6
 		if !servesMember(e, m, lastMember) {
 			continue
 		}
-		if best == nil || rank(e) > rank(best) {
+		if best == nil || compare(e, best) < 0 {
 			best = e
 		}
 	}

@@ -68,9 +68,9 @@ type EndpointState struct {
 
 	Quota int64 // database size limit in bytes; 0 if unknown, and negative if the quota is disabled
 
-	// MissingRevisions is a lower bound for how many revisions fewer than another member this member has after
-	// applying the same raft entries. It is 0 unless the members' data has diverged.
-	MissingRevisions int64
+	// DivergedRevisions is a lower bound for how far the member's revision is from the others' after applying the
+	// same raft entries. It is 0 unless the member's data has diverged.
+	DivergedRevisions int64
 
 	Disks    []Disk // requires WithDisks
 	DisksErr error
@@ -109,6 +109,11 @@ var (
 
 // Up reports whether the endpoint responded to Maintenance.Status.
 func (e *EndpointState) Up() bool { return e.URL != "" && e.StatusErr == nil }
+
+// IsRunning reports whether the endpoint's member is up, or is merely too busy to respond to Maintenance.Status.
+func (e *EndpointState) IsRunning() bool {
+	return e.Up() || e.Stalled || e.FailureReason == ReasonDefragmenting
+}
 
 // StateUnknown reports whether Status failed for a reason that is unrelated to the member's health,
 // such as a TLS or DNS error. In that case, the member's state is unknown.
@@ -206,7 +211,7 @@ func (o *Observation) Disagreements() []string {
 
 	var messages []string
 	for _, property := range []string{ViewClusterID, ViewMembership} {
-		if urls := o.oneURLPerView(property); len(urls) > 1 {
+		if urls := o.DistinctViews(property); len(urls) > 1 {
 			messages = append(messages, fmt.Sprintf("%s report different %s", strings.Join(urls, " and "), names[property]))
 		}
 	}
@@ -229,9 +234,9 @@ func (o *Observation) Disagreements() []string {
 	return messages
 }
 
-// oneURLPerView groups the voters' endpoints by the value they report for a property and returns one URL
+// DistinctViews groups the voters' endpoints by the value they report for a property and returns one URL
 // per group, in sorted order. It picks each group's lowest URL so that the result is stable.
-func (o *Observation) oneURLPerView(property string) []string {
+func (o *Observation) DistinctViews(property string) []string {
 	lowestURL := map[string]string{}
 	for url, view := range o.Views(property) {
 		if lowestURL[view] == "" || url < lowestURL[view] {

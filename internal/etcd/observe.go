@@ -5,6 +5,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"time"
 )
@@ -79,6 +80,13 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	defragCtx, cancelDefrag := context.WithCancel(ctx)
 	defer cancelDefrag()
 
+	var previous map[string]outcome // nil unless the caller does not want to wait for known failures
+	if options&FailFast != 0 {
+		c.mu.Lock()
+		previous = maps.Clone(c.lastOutcome)
+		c.mu.Unlock()
+	}
+
 	var group sync.WaitGroup
 	observers := make([]*endpointObserver, len(clients))
 	for i, client := range clients {
@@ -86,14 +94,14 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 			client:          client,
 			result:          &o.Endpoints[i],
 			options:         options,
-			failFast:        options&FailFast != 0 && c.wasDown(o.Endpoints[i].URL),
+			failFast:        previous[o.Endpoints[i].URL].isDown,
 			isDefragmenting: sync.OnceValue(func() bool { return client.isDefragmenting(defragCtx) }),
 		}
 
 		switch {
 		case observers[i].failFast:
 			observers[i].start(failFastCtx, failFastCtx, &group)
-		case options&FailFast != 0 && c.hasFailedRead(o.Endpoints[i].URL):
+		case previous[o.Endpoints[i].URL].readFailed:
 			observers[i].start(firstRoundCtx, failFastCtx, &group)
 		default:
 			observers[i].start(firstRoundCtx, firstRoundCtx, &group)
@@ -105,8 +113,8 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	o.CPUStarved = starved && o.hasTimeout()
 	c.deriveMembers(o)
 
-	var missing map[uint64]int64
-	group.Go(func() { missing = c.compareRevisions(ctx, o, options&WithAllRevisions != 0) })
+	var diverged map[uint64]int64
+	group.Go(func() { diverged = divergedMembers(c.compareRevisions(ctx, o, options&WithAllRevisions != 0)) })
 	if options&WithCompactRevision != 0 {
 		group.Go(func() { o.CompactRevision, o.CompactErr = c.findCompaction(ctx, o) })
 	}
@@ -123,7 +131,7 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 
 	// The second round reads the endpoints concurrently, so its results are added only now.
 	for _, observer := range observers {
-		observer.finish(missing)
+		observer.finish(diverged)
 	}
 	c.deriveMembers(o)
 	o.Took = time.Since(o.At)
@@ -140,25 +148,6 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 
 	o.RPCErrors = c.rpcErrors()
 	return o
-}
-
-// wasDown reports whether an endpoint was down in the last observation, rather than merely stalled or being
-// defragmented.
-func (c *Cluster) wasDown(endpoint string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	failure := c.lastFailure[endpoint]
-	wasBusy := failure == ReasonDefragmenting || c.wasStalled[endpoint]
-	return failure != "" && !wasBusy
-}
-
-// hasFailedRead reports whether an endpoint was up but failed its linearizable read in the last observation.
-func (c *Cluster) hasFailedRead(endpoint string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	return c.readFailed[endpoint]
 }
 
 // deriveMembers records which member serves each endpoint and then calls o.DeriveMembers.
@@ -287,13 +276,13 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 	group.Go(func() { o.defragmenting = e.Process.DefragInflight || (needsMetrics && o.isDefragmenting()) })
 }
 
-// finish adds the results of the second round to the endpoint's state. missing is the result of
-// Cluster.compareRevisions.
-func (o *endpointObserver) finish(missing map[uint64]int64) {
+// finish adds the results of the second round to the endpoint's state. diverged is the result of
+// divergedMembers.
+func (o *endpointObserver) finish(diverged map[uint64]int64) {
 	e := o.result
 	e.Stalled = o.stalled
 	e.Disks, e.DisksErr = o.disks, o.disksErr
-	e.MissingRevisions = missing[e.Status.MemberID]
+	e.DivergedRevisions = diverged[e.Status.MemberID]
 	if o.defragmenting {
 		e.FailureReason = ReasonDefragmenting
 	}
@@ -321,13 +310,12 @@ func (c *Cluster) recordFailures(o *Observation) {
 			continue
 		}
 
-		c.wasStalled[e.URL] = e.Stalled
-		c.readFailed[e.URL] = e.Up() && e.ReadErr != nil
-		if c.lastFailure[e.URL] == e.FailureReason {
+		hasChanged := c.lastOutcome[e.URL].failure != e.FailureReason
+		c.lastOutcome[e.URL] = outcome{failure: e.FailureReason, isDown: !e.IsRunning(), readFailed: e.Up() && e.ReadErr != nil}
+		if !hasChanged {
 			continue
 		}
 
-		c.lastFailure[e.URL] = e.FailureReason
 		if e.Up() {
 			c.log.Info("endpoint is up again", "url", e.URL)
 		} else {

@@ -4,14 +4,13 @@ package etcd
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 )
 
 const (
-	// confirmations is how many rounds of Status requests must show that a member lacks revisions. A single
+	// confirmations is how many rounds of Status requests must show that two members differ. A single
 	// response can mislead, because etcd reads its revision and its applied index one after the other.
 	confirmations = 3
 	// maxRevisionRounds and revisionRoundsTimeout limit the rounds in one observation.
@@ -30,77 +29,98 @@ func minLead(a, b Status) int64 {
 	return a.Revision - b.Revision - entriesToApply
 }
 
-// compareWithOthers compares one member's Status with the others'. missing is a lower bound for the revisions
-// that the member lacks. isComplete is true if it is known to lack none. Under load, neither may be shown.
-func compareWithOthers(s Status, all []Status) (missing int64, isComplete bool) {
-	isComplete = true
-	for _, other := range all {
-		if other.MemberID != s.MemberID {
-			missing = max(missing, minLead(other, s))
-			isComplete = isComplete && minLead(s, other) >= 0
-		}
-	}
-	return missing, isComplete
-}
+// memberPair identifies two members, of which the first may have a higher revision than the second.
+type memberPair struct{ ahead, behind uint64 }
 
-// compareRevisions returns the number of revisions that members lack, by member ID. It sends more requests only
-// to confirm a new suspicion or, if compareAll is set, while any member's comparison is inconclusive. A
-// confirmed result holds until the member is seen to agree with the others.
-func (c *Cluster) compareRevisions(ctx context.Context, o *Observation, compareAll bool) map[uint64]int64 {
+// compareRevisions returns the leads that prove that two responding members have different data. It sends more
+// requests only to confirm a new suspicion or, if compareAll is set, while any comparison is inconclusive, as it
+// can be under load. A confirmed lead holds until the two members are seen to agree.
+func (c *Cluster) compareRevisions(ctx context.Context, o *Observation, compareAll bool) map[memberPair]int64 {
 	ctx, cancel := context.WithTimeout(ctx, revisionRoundsTimeout)
 	defer cancel()
 
 	c.mu.Lock()
-	confirmed := maps.Clone(c.missingRevisions)
+	known := c.revisionLeads
 	c.mu.Unlock()
 
-	endpoints := o.ownEndpoints()
+	members := o.MembersForReads()
 	var statuses []Status
-	for _, e := range endpoints {
-		statuses = append(statuses, e.Status)
+	for _, m := range members {
+		statuses = append(statuses, m.Status)
 	}
 
-	suspicions := map[uint64]int{}
-	agreed := map[uint64]bool{}
-	for round := 1; len(statuses) > 1; round++ {
-		needsRound := false
-		for _, s := range statuses {
-			id := s.MemberID
-			switch missing, isComplete := compareWithOthers(s, statuses); {
-			case isComplete:
-				agreed[id] = true
-				delete(confirmed, id)
-			case missing > 0:
-				if suspicions[id]++; suspicions[id] == confirmations && !agreed[id] {
-					confirmed[id] = missing
-				}
-			}
+	leads := map[memberPair]int64{}
+	suspicions := map[memberPair]int{}
+	agreed := map[memberPair]bool{}
 
-			isUndecided := !agreed[id] && confirmed[id] == 0
-			needsRound = needsRound || (isUndecided && (compareAll || suspicions[id] > 0))
+	for round := 1; ; round++ {
+		needsRound := false
+		for _, a := range statuses {
+			for _, b := range statuses {
+				pair := memberPair{ahead: a.MemberID, behind: b.MemberID}
+				switch {
+				case pair.ahead == pair.behind || agreed[pair] || leads[pair] > 0:
+					continue
+				case minLead(b, a) >= 0:
+					agreed[pair] = true
+					continue
+				case known[pair] > 0:
+					leads[pair] = known[pair]
+					continue
+				case minLead(a, b) > 0:
+					suspicions[pair]++
+				}
+
+				if suspicions[pair] == confirmations {
+					leads[pair] = minLead(a, b)
+					compareAll = true // to find out which of the two differs from the others
+				}
+				needsRound = needsRound || compareAll || suspicions[pair] > 0
+			}
 		}
 
 		if !needsRound || round == maxRevisionRounds {
 			break
 		}
-		statuses = c.readStatuses(ctx, endpoints)
+		statuses = c.readStatuses(ctx, members)
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.missingRevisions = confirmed
-	return confirmed
+	c.revisionLeads = leads
+	return leads
 }
 
-// readStatuses calls Status on the endpoints concurrently. It omits those that fail, or at which another member
+// divergedMembers decides which member of each pair has the wrong data, and returns their revision differences by
+// member ID. It is the member that differs from more of the others, whether it has lost revisions or has applied
+// entries twice (etcd issue 14685). In a tie, it is the member that is behind.
+func divergedMembers(leads map[memberPair]int64) map[uint64]int64 {
+	disagreements := map[uint64]int{}
+	for pair := range leads {
+		disagreements[pair.ahead]++
+		disagreements[pair.behind]++
+	}
+
+	differences := map[uint64]int64{}
+	for pair, lead := range leads {
+		id := pair.behind
+		if disagreements[pair.ahead] > disagreements[pair.behind] {
+			id = pair.ahead
+		}
+		differences[id] = max(differences[id], lead)
+	}
+	return differences
+}
+
+// readStatuses calls Status on the members concurrently. It omits those that fail, or at whose URL another member
 // now responds.
-func (c *Cluster) readStatuses(ctx context.Context, endpoints []EndpointState) []Status {
-	statuses := make([]Status, len(endpoints))
+func (c *Cluster) readStatuses(ctx context.Context, members []MemberState) []Status {
+	statuses := make([]Status, len(members))
 	var group sync.WaitGroup
-	for i, e := range endpoints {
+	for i, m := range members {
 		group.Go(func() {
-			if client := c.Client(e.URL); client != nil {
-				if s, err := client.Status(ctx); err == nil && s.MemberID == e.Status.MemberID {
+			if client := c.Client(m.URL); client != nil {
+				if s, err := client.Status(ctx); err == nil && s.MemberID == m.ID {
 					statuses[i] = s
 				}
 			}

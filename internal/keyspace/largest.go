@@ -40,18 +40,18 @@ type Estimate struct {
 
 // Object holds a key and the size of its value.
 type Object struct {
-	Key   string
-	Bytes int64
+	Key   string `json:"key"`
+	Bytes int64  `json:"bytes"`
 }
 
 // Usage is the estimated size of a Kubernetes resource or another directory.
 type Usage struct {
-	Resource  string  // name as in kubectl, such as reports.example.com; empty for non-Kubernetes keys
-	Namespace string  // the namespace with more than half of the resource's bytes, if any
-	Prefix    string  // common prefix across all namespaces; empty if the keys are not in a directory
-	Share     float64 // fraction of the size of all live keys, from 0 to 1; 0 if there are no keys
-	Keys      int64   // exact number of keys
-	Bytes     int64   // estimated size of the keys and their values
+	Resource  string  `json:"resource,omitempty"`  // name as in kubectl, such as reports.example.com; empty for non-Kubernetes keys
+	Namespace string  `json:"namespace,omitempty"` // the namespace with more than half of the resource's bytes, if any
+	Prefix    string  `json:"prefix,omitempty"`    // common prefix across all namespaces; empty if the keys are not in a directory
+	Share     float64 `json:"share"`               // fraction of the size of all live keys, from 0 to 1; 0 if there are no keys
+	Keys      int64   `json:"keys"`                // exact number of keys
+	Bytes     int64   `json:"bytes"`               // estimated size of the keys and their values
 }
 
 // String returns a phrase such as "about 78% reports.example.com, mostly in namespace ci".

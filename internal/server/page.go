@@ -36,6 +36,9 @@ const (
 	maxPageDetailLength = 500 // details of a problem
 )
 
+// maxScrapeAge is how long the result of a scrape can show that a cluster is healthy.
+const maxScrapeAge = 15 * time.Minute
+
 // page is the template data for the status page.
 type page struct {
 	Version string
@@ -146,6 +149,10 @@ func viewOf(c cluster, now time.Time) clusterView {
 	if last := c.monitor.last.Load(); last != nil {
 		v.Report = status.New(c.monitor.config, *last, now)
 		v.ScrapedAt = last.At
+		if now.Sub(last.At) > maxScrapeAge {
+			p := v.AddUnknown("The page is out of date", "the last complete scrape was %s", display.Ago(last.At, now))
+			p.NextStep = `Check that Prometheus scrapes the cluster, or click "Scrape now" and reload the page.`
+		}
 	}
 	if c.configErr != nil {
 		v.AddUnknown("The configuration is invalid, so the last valid one is still in use", "%v", c.configErr)

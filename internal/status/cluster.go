@@ -48,24 +48,11 @@ const (
 )
 
 func (r *Report) checkQuorum(o *etcd.Observation) {
-	isDown := func(e etcd.EndpointState) bool { return e.Serves(nil).Status == etcd.False }
-	neverResponded := len(o.Members) == 0 && !o.AnyUp()
-
-	// Logging in requires a quorum, so login timeouts on a running member suggest that quorum is lost.
-	loginTimeoutIndex := slices.IndexFunc(o.Endpoints, func(e etcd.EndpointState) bool {
-		return e.Stalled && etcd.IsLoginTimeout(e.StatusErr)
-	})
-
-	switch {
-	case loginTimeoutIndex >= 0 && !o.AnyUp():
-		p := r.add(Critical, "EtcdQuorumLost", "A member is running, but logins are timing out, which suggests that quorum is lost",
-			"%s", o.Endpoints[loginTimeoutIndex].URL)
-		p.NextStep = "Do not restart this member. Check the other members, and start any that are down."
-	case neverResponded && slices.ContainsFunc(o.Endpoints, isDown):
-		p := r.add(Critical, "EtcdQuorumLost", "No endpoint is responding",
-			"the member list is unknown, so members at other addresses may still have a quorum")
+	switch outage := o.Unavailable(); {
+	case outage != "":
+		p := r.add(Critical, "EtcdQuorumLost", "No endpoint is responding", "%s", outage)
 		p.NextStep = "Check --etcd.endpoints (endpoints in a configuration file) and whether etcd is running. " +
-			"Query the other members before any restart."
+			"Do not restart a running member before you have checked the others."
 	case r.Quorum.Status == etcd.False:
 		p := r.add(Critical, "EtcdQuorumLost", "The cluster has lost quorum, so writes are failing", "%s", r.Quorum.Reason)
 		p.action = config.ActionSnapshot
@@ -77,8 +64,7 @@ func (r *Report) checkQuorum(o *etcd.Observation) {
 // checkAgreement checks that all responding voters report the same cluster ID, members, leader, and hash.
 func (r *Report) checkAgreement(result collector.Result) {
 	for _, subject := range []string{etcd.ViewClusterID, etcd.ViewMembership, etcd.ViewLeader} {
-		distinct := slices.Compact(slices.Sorted(maps.Values(result.Views(subject))))
-		if len(distinct) > 1 {
+		if distinct := result.DistinctViews(subject); len(distinct) > 1 {
 			r.add(Critical, "EtcdMembersDisagree", "Members disagree",
 				"the endpoints report %d different values for the %s", len(distinct), strings.ReplaceAll(subject, "_", " "))
 		}
@@ -127,7 +113,7 @@ func (r *Report) addMember(m etcd.MemberState) {
 	switch {
 	case !m.Started():
 		r.add(Warning, "EtcdMemberNotJoined", "A member was added but has never started", "%s", m.DisplayName())
-	case m.MissingRevisions > 0:
+	case m.DivergedRevisions > 0:
 		r.add(Critical, "EtcdDataInconsistent", summaryInconsistent, "%s: %s", m.DisplayName(), health.Reason)
 	case m.Learner:
 		r.add(Warning, "EtcdMemberNotJoined", "A learner has not been promoted", "%s", m.DisplayName())
@@ -172,11 +158,19 @@ func (r *Report) addEndpoint(o *etcd.Observation, e etcd.EndpointState) {
 		r.AddUnknown(summaryUnchecked, "%s: %s", e.URL, health.Reason)
 	}
 
-	if e.Up() && e.DisksErr != nil {
+	if !e.Up() {
+		return
+	}
+	if e.DisksErr != nil {
 		r.AddUnknown(summaryFile, "%v", e.DisksErr)
 	}
-	if e.Up() && endpoint.Status.QuotaLevel() > Healthy && !o.NoSpace() {
-		r.add(endpoint.Status.QuotaLevel(), "EtcdQuotaLow", "The database is close to its quota",
+
+	level := endpoint.Status.QuotaLevel()
+	if isCutOff := e.Status.Leader == 0; isCutOff {
+		level = min(level, Warning) // the member cannot raise an alarm until it is back
+	}
+	if level > Healthy && !o.NoSpace() {
+		r.add(level, "EtcdQuotaLow", "The database is close to its quota",
 			"%s: %s of %s", e.URL, display.Size(e.Status.DBSize), display.Size(e.Quota))
 	}
 }

@@ -116,7 +116,9 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, source string) 
 
 	// A member that is down is an outage, but nothing has said that etcd runs at its default address.
 	if e := observation.Endpoints[0]; source == config.DefaultSource && e.FailureReason == etcd.ReasonRefused {
-		r.Problems = nil
+		isOutage := func(p Problem) bool { return p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown" }
+		r.Problems = slices.DeleteFunc(r.Problems, isOutage)
+
 		p := r.AddUnknown("No etcd was found", "%s\nnothing is listening at %s", config.Searched, e.URL)
 		p.NextStep = "Give the client URL of a member, such as --etcd.endpoints=https://10.0.0.1:2379. " +
 			"etcd_exporter status --help lists the TLS flags."

@@ -32,31 +32,15 @@ type GroupCount struct {
 
 // Estimate describes what takes up space in one member's database. See keyspace.Estimate.
 type Estimate struct {
-	Prefix           string       `json:"prefix,omitempty"` // set if the etcd user can read only these keys
-	Keys             *int64       `json:"keys,omitempty"`
-	Bytes            *int64       `json:"bytes,omitempty"`
-	UnexplainedBytes int64        `json:"unexplained_bytes,omitempty"`
-	Groups           []GroupSize  `json:"groups,omitempty"`
-	Objects          []ObjectSize `json:"largest_sampled_keys,omitempty"`
-	Error            string       `json:"error,omitempty"`
-}
+	Prefix           string            `json:"prefix,omitempty"` // set if the etcd user can read only these keys
+	Keys             *int64            `json:"keys,omitempty"`
+	Bytes            *int64            `json:"bytes,omitempty"`
+	UnexplainedBytes int64             `json:"unexplained_bytes,omitempty"`
+	Groups           []keyspace.Usage  `json:"groups,omitempty"`
+	Objects          []keyspace.Object `json:"largest_sampled_keys,omitempty"`
+	Error            string            `json:"error,omitempty"`
 
-// GroupSize is the estimated size of a Kubernetes resource or another directory. See keyspace.Usage.
-type GroupSize struct {
-	Resource  string  `json:"resource,omitempty"`
-	Namespace string  `json:"namespace,omitempty"`
-	Prefix    string  `json:"prefix,omitempty"`
-	Keys      int64   `json:"keys"`
-	Bytes     int64   `json:"bytes"`
-	Share     float64 `json:"share"`
-
-	name string // shown in the text output
-}
-
-// ObjectSize is the size of one key's value.
-type ObjectSize struct {
-	Key   string `json:"key"`
-	Bytes int64  `json:"bytes"`
+	groupNames []string // for the text output
 }
 
 // addKeyCount adds the result of counting a prefix. If no endpoint is up, another problem explains a failure.
@@ -87,27 +71,25 @@ func (r *Report) addKeyFailure(what, reason string) {
 		"or add --no-collector.keyspace."
 }
 
+// newEstimate converts an estimate, whose parts of keys it escapes in place.
 func newEstimate(estimate keyspace.Estimate, prefix string) *Estimate {
 	e := &Estimate{
 		Prefix:           keyName(prefix),
 		Keys:             new(estimate.Keys),
 		Bytes:            new(estimate.Bytes),
 		UnexplainedBytes: estimate.UnexplainedBytes,
+		Groups:           estimate.Groups,
+		Objects:          estimate.Objects,
 	}
 
-	for _, g := range estimate.Groups {
-		e.Groups = append(e.Groups, GroupSize{
-			Resource:  keyName(g.Resource),
-			Namespace: keyName(g.Namespace),
-			Prefix:    keyName(g.Prefix),
-			Keys:      g.Keys,
-			Bytes:     g.Bytes,
-			Share:     g.Share,
-			name:      g.Name(),
-		})
+	for i, g := range e.Groups {
+		e.groupNames = append(e.groupNames, g.Name())
+		e.Groups[i].Resource = keyName(g.Resource)
+		e.Groups[i].Namespace = keyName(g.Namespace)
+		e.Groups[i].Prefix = keyName(g.Prefix)
 	}
-	for _, object := range estimate.Objects {
-		e.Objects = append(e.Objects, ObjectSize{Key: keyName(object.Key), Bytes: object.Bytes})
+	for i, object := range e.Objects {
+		e.Objects[i].Key = keyName(object.Key)
 	}
 	return e
 }

@@ -13,7 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
+	"github.com/etcdops/etcdops/internal/usage"
 )
 
 const (
@@ -47,15 +49,8 @@ type publicReport struct {
 
 // backupContents lists the largest resources in a store's newest valid snapshot.
 type backupContents struct {
-	Store     string          `json:"store"`
-	Resources []resourceUsage `json:"resources"`
-}
-
-type resourceUsage struct {
-	Name     string `json:"name"`
-	Keys     int64  `json:"keys"`
-	Bytes    int64  `json:"bytes"`
-	OldBytes int64  `json:"old_bytes"`
+	Store     string      `json:"store"`
+	Resources []usage.Row `json:"resources"`
 }
 
 // PrintPublic inspects the target's clusters and writes the results as JSON that is safe to attach to a public
@@ -114,17 +109,11 @@ func redact(r *Report) publicReport {
 			continue
 		}
 
-		contents := backupContents{Store: store.Name, Resources: []resourceUsage{}}
-		byResource := store.Usage.Tables(maxListedGroups)[0]
-		for _, row := range byResource.Rows {
-			contents.Resources = append(contents.Resources, resourceUsage{
-				Name:     publicName(row.Name),
-				Keys:     row.Keys,
-				Bytes:    row.Bytes,
-				OldBytes: row.OldBytes,
-			})
+		resources := store.Usage.Tables(maxListedGroups)[0].Rows
+		for i := range resources {
+			resources[i].Name = publicName(resources[i].Name)
 		}
-		public.BackupContents = append(public.BackupContents, contents)
+		public.BackupContents = append(public.BackupContents, backupContents{Store: store.Name, Resources: resources})
 	}
 	return public
 }
@@ -159,7 +148,7 @@ func publicEstimate(private *Estimate) *Estimate {
 	}
 
 	for _, g := range private.Groups {
-		public.Groups = append(public.Groups, GroupSize{
+		public.Groups = append(public.Groups, keyspace.Usage{
 			Resource: publicName(g.Resource),
 			Keys:     g.Keys,
 			Bytes:    g.Bytes,

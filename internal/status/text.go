@@ -327,9 +327,9 @@ func (r *Report) sizeTexts() []string {
 
 	texts = append(texts, fmt.Sprintf("about %s in %s (estimated from samples):", display.Size(*e.Bytes), keys))
 
-	for _, g := range firstN(e.Groups, maxShownItems) {
+	for i, g := range firstN(e.Groups, maxShownItems) {
 		texts = append(texts, fmt.Sprintf("%.0f%% %s: %s in %s",
-			100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
+			100*g.Share, e.groupNames[i], display.Size(g.Bytes), keysText(g.Keys)))
 	}
 	return texts
 }

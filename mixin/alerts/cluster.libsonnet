@@ -61,7 +61,7 @@ function(config) [
     expr: |||
       max by (%(memberLabels)s) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
       or
-      group by (%(clusterLabel)s, member) (last_over_time(etcdops_member_missing_revisions{%(exporterSelector)s}[5m]) > 0)
+      group by (%(clusterLabel)s, member) (last_over_time(etcdops_member_diverged_revisions{%(exporterSelector)s}[5m]) > 0)
       or
       min by (%(clusterLabel)s) (
         last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])
@@ -74,7 +74,7 @@ function(config) [
     labels: { severity: 'critical' },
     annotations: {
       summary: 'etcd members have inconsistent data.',
-      description: 'Members of cluster %(clusterName)s have inconsistent data{{ with $labels.member }} (CORRUPT alarm or missing revisions on {{ . }}){{ end }}.' % config,
+      description: 'Members of cluster %(clusterName)s have inconsistent data{{ with $labels.member }} (CORRUPT alarm or diverged revision on {{ . }}){{ end }}.' % config,
     },
   },
   {

@@ -155,7 +155,7 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'a'}
             exp_annotations:
               summary: etcd members have inconsistent data.
-              description: Members of cluster prod have inconsistent data (CORRUPT alarm or missing revisions on a).
+              description: Members of cluster prod have inconsistent data (CORRUPT alarm or diverged revision on a).
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md
           - exp_labels: {severity: 'critical', cluster: 'dev'}
             exp_annotations:

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.yaml.in/yaml/v3"
 
@@ -252,6 +253,11 @@ func TestVerdictsAsMembersFail(t *testing.T) {
 	})
 	expectTogether("two members are down, with one exporter per member", "EtcdMemberDown EtcdQuorumLost")
 
+	// A member that has become a cluster of its own has a quorum, but not the one that matters.
+	foreign := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	mixed := startObserver(t, flagsFor(l, foreign.Endpoints()[0], urls[0], urls[1])...)
+	mixed.awaitSeries(t, "the other cluster does not count", "/metrics", "cluster_has_quorum 0")
+
 	// Without a member list, there may be members at other addresses, but nobody can use these.
 	must(t, l.Member(0).Kill())
 	startObserver(t, flagsFor(l, urls...)...).expect(t, "all members are down from the start", verdict{
@@ -424,8 +430,8 @@ func TestLostRevisions(t *testing.T) {
 	scrapeRepeatedly := func(n int) {
 		t.Helper()
 		for range n {
-			if s := o.scrape(t, "/metrics"); s.sum("member_missing_revisions") != 0 {
-				t.Fatalf("a member is said to lack revisions:\n%s", s.text)
+			if s := o.scrape(t, "/metrics"); s.sum("member_diverged_revisions") != 0 {
+				t.Fatalf("a member is said to have diverged:\n%s", s.text)
 			}
 		}
 	}
@@ -441,21 +447,37 @@ func TestLostRevisions(t *testing.T) {
 	// The member must not find the lost revisions in its write-ahead log or in a snapshot from the leader.
 	must(t, l.WaitReady(t.Context()), follower.Stop(t.Context()), follower.LoseRevisions(3))
 	must(t, follower.Restart(t.Context()), l.WaitReady(t.Context()))
-	lost := fmt.Sprintf("member_missing_revisions{member=%q} 3", follower.Name())
+	lost := fmt.Sprintf("member_diverged_revisions{member=%q} 3", follower.Name())
 	o.awaitSeries(t, "the idle member lacks revisions", "/metrics", lost, fmt.Sprintf("member_healthy{member=%q} 0", follower.Name()))
 	if got := firingAlerts(t, o.scrape(t, "/metrics")); got != "EtcdDataInconsistent EtcdMemberDown" {
 		t.Errorf("the firing alerts are %q", got)
 	}
 
 	stop = startWriters(t, client)
-	defer stop()
 	check(t, o.scrape(t, "/metrics").has(lost), o.get(t, "/").has(http.StatusOK, "default: critical", "EtcdDataInconsistent"))
 	await(t, "status finds the busy member", func() error {
 		return runExporter(t, append([]string{"status"}, o.flags...)...).has(exitCritical, "EtcdDataInconsistent")
 	})
+	stop()
+
+	// If the other two members lose more revisions, they agree with each other, and the member is now ahead of them.
+	for _, m := range l.Members() {
+		must(t, m.Stop(t.Context()))
+	}
+	must(t, l.Member(0).LoseRevisions(5), l.Member(1).LoseRevisions(5))
+	for _, m := range l.Members() {
+		must(t, m.Restart(t.Context()))
+	}
+	await(t, "the majority is right", func() error {
+		s := o.scrape(t, "/metrics")
+		if len(s.find("member_diverged_revisions")) != 3 || s.sum("member_diverged_revisions") == 0 {
+			return errors.New("the members have not been compared")
+		}
+		return s.has("cluster_voters_healthy 2", fmt.Sprintf("member_healthy{member=%q} 0", follower.Name()))
+	})
 }
 
-// TestVerdictsOnMembership adds a learner and a voter that never starts, and then an endpoint of another cluster.
+// TestVerdictsOnMembership covers an endpoint of another cluster, the CORRUPT alarm, and members that have not joined.
 func TestVerdictsOnMembership(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain})
@@ -470,7 +492,19 @@ func TestVerdictsOnMembership(t *testing.T) {
 	})
 	runStatus(t, mixed.flags, exitCritical, "EtcdMembersDisagree", "not in the member list")
 
-	_, err := l.AddLearner(t.Context())
+	// A member that rejects requests because of the CORRUPT alarm has not lost its quorum.
+	client, err := foreign.Client()
+	must(t, err)
+	_, err = pb.NewMaintenanceClient(client.ActiveConnection()).Alarm(t.Context(), &pb.AlarmRequest{
+		Action: pb.AlarmRequest_ACTIVATE, MemberID: foreign.Member(0).ID(), Alarm: pb.AlarmType_CORRUPT,
+	})
+	must(t, err)
+	corrupt := startObserver(t, flagsFor(foreign, foreign.Endpoints()...)...)
+	corrupt.awaitSeries(t, "the alarm is active", "/metrics", `alarm_active{alarm="CORRUPT"} 1`, "cluster_has_quorum 1")
+	text := runStatus(t, corrupt.flags, exitCritical, "EtcdDataInconsistent")
+	check(t, containsNone(text+firingAlerts(t, corrupt.scrape(t, "/metrics")), "EtcdQuorumLost"))
+
+	_, err = l.AddLearner(t.Context())
 	must(t, err)
 	_, _, err = l.AddUnstarted(t.Context())
 	must(t, err)

@@ -87,11 +87,13 @@ func TestClusterFiles(t *testing.T) {
 		t.Errorf("/sd has the teams %q", teams)
 	}
 
-	page := e.get(t, "/").body
-	worstFirst := strings.Index(page, "?cluster=b") < strings.Index(page, "?cluster=a")
-	if !strings.Contains(page, "3 clusters") || !worstFirst {
-		t.Errorf("the page does not list the worst cluster first:\n%s", page)
-	}
+	await(t, "the page lists the worst cluster first", func() error {
+		page := e.get(t, "/").body
+		if strings.Index(page, "?cluster=b") > strings.Index(page, "?cluster=a") {
+			return errors.New(page)
+		}
+		return containsAll(page, "3 clusters", "2 unknown", "1 healthy")
+	})
 
 	// Remove c, repair b, break a, and add d. Cluster a keeps its last valid configuration.
 	certificate, err := os.ReadFile(f.lab.ClientCert())

@@ -33,7 +33,7 @@ func TestForwardOnly(t *testing.T) {
 	check(t, e.scrape(t, "/metrics").has("endpoint_up none"), e.hides(t, "level=warn", "EtcdMemberDown"))
 
 	report := runExporter(t, "report", "--etcd.endpoints="+url, "--collector.disable-defaults")
-	check(t, report.has(0, "no collector is enabled"))
+	check(t, report.has(0, `"state": "unknown"`))
 
 	e = startExporter(t, append(flagsFor(l, l.Endpoints()...), "--collector.disable-defaults", "--collector.status")...)
 	e.awaitSeries(t, "only the enabled collector runs", "/metrics", "endpoint_up 1", "endpoint_healthy none")
