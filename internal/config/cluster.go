@@ -120,7 +120,7 @@ func (c *Cluster) check(at location) {
 
 	if c.KubeadmManifest != "" {
 		if err := c.applyKubeadm(); err != nil {
-			at.field("kubeadm_manifest").fileErrorf("%v", err)
+			at.field("kubeadm_manifest").fileErrorf("%w", err)
 			return
 		}
 		c.checkKubeadmEndpoint(at)
@@ -262,9 +262,12 @@ func (t *TLS) check(at location) {
 	if t.CAFile != "" {
 		pem, err := readFile(t.CAFile)
 		if err != nil {
-			at.field("ca_file").fileErrorf("%v", err)
+			at.field("ca_file").fileErrorf("%w", err)
 		} else if !x509.NewCertPool().AppendCertsFromPEM(pem) {
 			at.field("ca_file").fileErrorf("the file has no certificate in PEM format")
+		}
+		if errors.Is(err, os.ErrPermission) { // the key would only repeat the problem
+			return
 		}
 	}
 
@@ -275,7 +278,7 @@ func (t *TLS) check(at location) {
 		at.field("key_file").errorf("a key requires a client certificate: set %s", at.field("cert_file").name())
 	case t.CertFile != "":
 		if err := t.checkKeyPair(); err != nil {
-			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", err)
+			at.field("cert_file").fileErrorf("cannot load the certificate and key: %w", err)
 		}
 		at.field("key_file").warnIfWorldReadable(t.KeyFile)
 	}
@@ -314,7 +317,7 @@ func (a *Auth) check(at location) {
 		at.field("password_file").errorf("a password requires a username: set %s", at.field("username").name())
 	case a.PasswordFile != "":
 		if password, err := readFile(a.PasswordFile); err != nil {
-			at.field("password_file").fileErrorf("%v", err)
+			at.field("password_file").fileErrorf("%w", err)
 		} else if strings.TrimSpace(string(password)) == "" {
 			at.field("password_file").fileErrorf("the file is empty")
 		}

@@ -49,22 +49,12 @@ type Config struct {
 
 // Load reads a configuration file and its cluster files. Unlike Loader.Load, it returns an error if any cluster is
 // invalid. The error has one line per problem.
-func Load(file string) (*Config, error) { return requireAllClusters(NewLoader(file).Load()) }
-
-// Parse is like Load, but takes the content of the main file instead of reading it.
-func Parse(file string, data []byte) (*Config, error) {
-	return requireAllClusters(NewLoader(file).parse(data))
-}
-
-// requireAllClusters passes through the result of a load, but returns an error if any cluster has failed.
-func requireAllClusters(c *Config, err error) (*Config, error) {
+func Load(file string) (*Config, error) {
+	c, err := NewLoader(file).Load()
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Err(); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return c, c.Err()
 }
 
 // parseYAML parses a file that must contain exactly one YAML document.
@@ -107,19 +97,19 @@ const maxProblems = 10
 // problem is an error in the configuration.
 type problem struct {
 	line     int
-	text     string
+	err      error
 	external bool // whether the problem is in a referenced file, such as a certificate
 }
 
 // err returns the first maxProblems problems in line order, or nil if there are none.
 func (d *diagnostics) err() error {
 	slices.SortStableFunc(d.problems, func(a, b problem) int {
-		return cmp.Or(a.line-b.line, strings.Compare(a.text, b.text))
+		return cmp.Or(a.line-b.line, strings.Compare(a.err.Error(), b.err.Error()))
 	})
 
 	var errs []error
 	for _, p := range d.problems[:min(len(d.problems), maxProblems)] {
-		errs = append(errs, errors.New(p.text))
+		errs = append(errs, p.err)
 	}
 	return errors.Join(errs...)
 }
@@ -178,47 +168,41 @@ func (l location) name() string {
 }
 
 func (l location) errorf(format string, args ...any) {
-	line, text := l.message(format, args...)
-	l.problems = append(l.problems, problem{line: line, text: text})
+	l.problems = append(l.problems, l.problemf(format, args...))
 }
 
 // fileErrorf is like errorf, but for a problem in the file that the field refers to.
 func (l location) fileErrorf(format string, args ...any) {
-	line, text := l.message(format, args...)
-	l.problems = append(l.problems, problem{line: line, text: text, external: true})
+	p := l.problemf(format, args...)
+	p.external = true
+	l.problems = append(l.problems, p)
 }
 
 func (l location) warnf(format string, args ...any) {
-	_, text := l.message(format, args...)
-	l.warnings = append(l.warnings, text)
+	l.warnings = append(l.warnings, l.problemf(format, args...).err.Error())
 }
 
-// message formats a message and prefixes it with the flag that set the field or, if there is no such flag, with the
+// problemf formats an error and prefixes it with the flag that set the field or, if there is no such flag, with the
 // file, line, and path. For a field that is not in the file, it uses the line of the nearest enclosing field.
-func (l location) message(format string, args ...any) (line int, text string) {
-	text = fmt.Sprintf(format, args...)
+func (l location) problemf(format string, args ...any) problem {
+	err := fmt.Errorf(format, args...)
+	line := 0
 	for path := l.path; path != ""; path = parentPath(path) {
 		if flag := l.originByPath[path]; flag != "" {
-			return 0, flag + ": " + text
+			return problem{err: fmt.Errorf("%s: %w", flag, err)}
 		}
-		if line == 0 {
-			line = l.lines[path]
-		}
+		line = cmp.Or(line, l.lines[path])
 	}
 
 	if l.path != "" {
-		text = l.path + ": " + text
+		err = fmt.Errorf("%s: %w", l.path, err)
 	}
-	return line, fmt.Sprintf("%s:%d: %s", l.file, max(line, 1), text)
+	return problem{line: line, err: fmt.Errorf("%s:%d: %w", l.file, max(line, 1), err)}
 }
 
 // parentPath removes the last field name or index from a path. It returns "" for a top-level field.
 func parentPath(path string) string {
-	i := strings.LastIndexAny(path, ".[")
-	if i < 0 {
-		return ""
-	}
-	return path[:i]
+	return path[:max(strings.LastIndexAny(path, ".["), 0)]
 }
 
 // uniqueValues is a set that reports an error when a non-empty value is added twice.

@@ -89,12 +89,26 @@ func example(t testing.TB, dir string) string {
 	return strings.Replace(string(data), "/etc/kubernetes/manifests/etcd.yaml", filepath.Join(dir, "etcd.yaml"), 1)
 }
 
+// parse is like Load, but takes the content of the main file.
+func parse(file string, data []byte) (*Config, error) {
+	main, diag, err := decodeConfig(file, data)
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := NewLoader(file).load(main, diag)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.Err()
+}
+
 func TestExample(t *testing.T) {
 	dir := fixtureDir(t)
 	file := filepath.Join(dir, "etcdops.yml")
-	c, err := Parse(file, []byte(example(t, dir)))
+	c, err := parse(file, []byte(example(t, dir)))
 	must(t, err)
-	relative, err := Parse(file, []byte(base+"    data_dirs: {'https://10.0.0.1:2379/': data}\n"))
+	relative, err := parse(file, []byte(base+"    data_dirs: {'https://10.0.0.1:2379/': data}\n"))
 	must(t, err)
 
 	prod := c.Clusters[0]
@@ -156,7 +170,7 @@ func TestMisspelledFields(t *testing.T) {
 		must(t, err)
 		key.Value = strings.TrimSuffix(key.Value, "x")
 
-		if _, err := Parse(filepath.Join(dir, "etcdops.yml"), text); err == nil {
+		if _, err := parse(filepath.Join(dir, "etcdops.yml"), text); err == nil {
 			t.Errorf("a misspelling of %s was accepted", path)
 		}
 	})
@@ -505,7 +519,7 @@ func TestErrors(t *testing.T) {
 	dir := fixtureDir(t)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(test.text))
+			_, err := parse(filepath.Join(dir, "etcdops.yml"), []byte(test.text))
 			checkError(t, err, test.want)
 		})
 	}
@@ -516,7 +530,7 @@ func TestErrors(t *testing.T) {
 func TestErrorOrder(t *testing.T) {
 	const unknownFields = "b: 1\na: 2\n"
 	invalidClusters := strings.Repeat("  - {}\n", 50)
-	_, err := Parse("etcdops.yml", []byte(unknownFields+base+invalidClusters))
+	_, err := parse("etcdops.yml", []byte(unknownFields+base+invalidClusters))
 
 	lines := strings.Split(fmt.Sprint(err), "\n")
 	if len(lines) != 2 || !strings.HasPrefix(lines[0], "etcdops.yml:1: b: ") {
@@ -548,7 +562,7 @@ func TestListedActions(t *testing.T) {
 		"remediation: {stable_for: 1m}": nil,
 		"remediation: {actions: {defrag: {}, rescue: , compact: {dry_run: true}}}": {"rescue", "compact", "defrag"},
 	} {
-		c, err := Parse("etcdops.yml", []byte(base+text))
+		c, err := parse("etcdops.yml", []byte(base+text))
 		must(t, err)
 
 		var got []string
@@ -576,7 +590,7 @@ func TestWarnings(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			text := base + "remediation: {actions: {compact: {" + test.settings + "}}}\n"
-			c, err := Parse("etcdops.yml", []byte(text))
+			c, err := parse("etcdops.yml", []byte(text))
 			must(t, err)
 			checkWarning(t, c, test.want)
 		})
@@ -587,7 +601,7 @@ func TestWorldReadableSecret(t *testing.T) {
 	dir := fixtureDir(t)
 	must(t, os.Chmod(filepath.Join(dir, "password"), 0o644))
 
-	c, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(base+"    auth: {username: u, password_file: password}\n"))
+	c, err := parse(filepath.Join(dir, "etcdops.yml"), []byte(base+"    auth: {username: u, password_file: password}\n"))
 	must(t, err)
 	checkWarning(t, c, ":4: clusters[0].auth.password_file: the file is world-readable")
 }
@@ -614,7 +628,7 @@ func checkWarning(t *testing.T, c *Config, want string) {
 func TestEqual(t *testing.T) {
 	text := base + "    backups: [{name: o, objstore: {type: S3, config: {bucket: b, key: 0123}}}]\n"
 	parse := func(text string) Cluster {
-		c, err := Parse("etcdops.yml", []byte(text))
+		c, err := parse("etcdops.yml", []byte(text))
 		must(t, err)
 		return c.Clusters[0]
 	}
@@ -759,7 +773,7 @@ func TestShippedConfigurations(t *testing.T) {
 	}
 
 	for name, text := range texts {
-		_, err := Parse("etcdops.yml", []byte(text))
+		_, err := parse("etcdops.yml", []byte(text))
 		if err == nil {
 			continue
 		}
@@ -830,7 +844,7 @@ func FuzzParse(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		c, err := Parse("etcdops.yml", []byte(text))
+		c, err := parse("etcdops.yml", []byte(text))
 
 		hasClusters := c != nil && len(c.Clusters) > 0
 		if hasClusters != (err == nil) {

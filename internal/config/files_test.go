@@ -216,8 +216,9 @@ func TestDirectoryGone(t *testing.T) {
 				"teams/b/c.yml": clusterText("b", 1, ""),
 			})
 			loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
-			before, err := requireAllClusters(loader.Load())
+			before, err := loader.Load()
 			must(t, err)
+			must(t, before.Err())
 
 			directory, elsewhere := filepath.Join(dir, test.directory), filepath.Join(dir, "elsewhere")
 			must(t, os.Rename(directory, elsewhere))

@@ -56,16 +56,13 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", suggestSudo(fmt.Errorf("%s: %w", source, err))
 	}
 
-	if !f.cluster.mayUseTLS() { // like etcdctl, ignore the TLS variables for http:// endpoints
+	// Like etcdctl, ignore the TLS variables for http:// endpoints.
+	if f.cluster.KubeadmManifest == "" && !f.cluster.mayUseTLS() {
 		f.cluster.TLS = flags.TLS
 	}
 
-	if err := f.checkPermissions(); err != nil {
-		return nil, "", suggestSudo(err)
-	}
-
 	c, err := FromCluster(f.cluster, f.origins)
-	return c, source, err
+	return c, source, suggestSudo(err)
 }
 
 // finder fills in the settings that were not set by flags.
@@ -109,22 +106,6 @@ func (f *finder) readUser() error {
 	return nil
 }
 
-// tlsFile is a TLS setting that holds a file name, along with the environment variable that can set it.
-type tlsFile struct {
-	field    string
-	variable string
-	name     *string
-}
-
-func (f *finder) tlsFiles() []tlsFile {
-	t := &f.cluster.TLS
-	return []tlsFile{
-		{field: clusterFieldPrefix + "tls.ca_file", variable: "ETCDCTL_CACERT", name: &t.CAFile},
-		{field: clusterFieldPrefix + "tls.cert_file", variable: "ETCDCTL_CERT", name: &t.CertFile},
-		{field: clusterFieldPrefix + "tls.key_file", variable: "ETCDCTL_KEY", name: &t.KeyFile},
-	}
-}
-
 // readTLS fills in the TLS settings from etcdctl's environment variables.
 func (f *finder) readTLS() error {
 	const skipVerify = "ETCDCTL_INSECURE_SKIP_TLS_VERIFY"
@@ -138,31 +119,25 @@ func (f *finder) readTLS() error {
 		f.origins[clusterFieldPrefix+"tls.insecure_skip_verify"] = skipVerify
 	}
 
-	for _, file := range f.tlsFiles() {
-		if name := f.getenv(file.variable); *file.name == "" && name != "" {
-			*file.name = name
-			f.origins[file.field] = file.variable
+	readFileName := func(variable, field string, name *string) {
+		if *name == "" && f.getenv(variable) != "" {
+			*name = f.getenv(variable)
+			f.origins[clusterFieldPrefix+field] = variable
 		}
 	}
+	readFileName("ETCDCTL_CACERT", "tls.ca_file", &f.cluster.TLS.CAFile)
+	readFileName("ETCDCTL_CERT", "tls.cert_file", &f.cluster.TLS.CertFile)
+	readFileName("ETCDCTL_KEY", "tls.key_file", &f.cluster.TLS.KeyFile)
 	return nil
 }
 
 // findEndpoints sets the endpoints and returns where they came from. The source is set even on error.
 func (f *finder) findEndpoints(root string) (source string, err error) {
 	c := &f.cluster
-	hasEndpointsFlag := len(c.Endpoints) > 0
-	hasManifestFlag := c.KubeadmManifest != ""
-
-	if hasManifestFlag {
-		if err := c.applyKubeadm(); err != nil {
-			return "--etcd.kubeadm-manifest", err
-		}
-	}
-
 	switch {
-	case hasEndpointsFlag:
+	case len(c.Endpoints) > 0:
 		return "--etcd.endpoints", nil
-	case hasManifestFlag:
+	case c.KubeadmManifest != "":
 		return "--etcd.kubeadm-manifest", nil
 	}
 
@@ -201,20 +176,7 @@ func AppendEndpoints(endpoints []string, text string) []string {
 // empty source if there are no such files.
 func (f *finder) readHost(root string) (source string, err error) {
 	c := &f.cluster
-	applyKubeadm := func(file string) error {
-		c.KubeadmManifest = file
-		return c.applyKubeadm()
-	}
-
-	distributions := []struct {
-		name  string
-		file  string
-		apply func(file string) error
-	}{
-		{name: "kubeadm", file: kubeadmFile, apply: applyKubeadm},
-		{name: "k3s", file: k3sFile, apply: c.applyK3s},
-		{name: "RKE2", file: rke2File, apply: c.applyK3s},
-	}
+	distributions := []struct{ name, file string }{{"kubeadm", kubeadmFile}, {"k3s", k3sFile}, {"RKE2", rke2File}}
 
 	for _, distribution := range distributions {
 		file := filepath.Join(root, distribution.file)
@@ -233,23 +195,14 @@ func (f *finder) readHost(root string) (source string, err error) {
 			f.origins[clusterFieldPrefix+"tls.cert_file"] = source
 			f.origins[clusterFieldPrefix+"tls.key_file"] = source
 		}
-		return source, distribution.apply(file)
+
+		if distribution.file == kubeadmFile {
+			c.KubeadmManifest = file // validation reads the manifest
+			return source, nil
+		}
+		return source, c.applyK3s(file)
 	}
 	return "", nil
-}
-
-// checkPermissions returns an error for the first credential file that the current user cannot read.
-func (f *finder) checkPermissions() error {
-	for _, file := range f.tlsFiles() {
-		if _, err := readFile(*file.name); errors.Is(err, fs.ErrPermission) {
-			return fmt.Errorf("%s: %w", f.origins[file.field], err)
-		}
-	}
-
-	if _, err := readFile(f.cluster.Auth.PasswordFile); errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("--etcd.password-file: %w", err)
-	}
-	return nil
 }
 
 // suggestSudo adds a hint to permission errors. Other errors are returned unchanged.
@@ -258,4 +211,28 @@ func suggestSudo(err error) error {
 		return fmt.Errorf("%w: run the command with sudo (sudo -E keeps the ETCDCTL_* variables)", err)
 	}
 	return err
+}
+
+// flagByField maps field paths to the flags that set them so that errors can name the flag.
+var flagByField = map[string]string{
+	"clusters[0].endpoints":          "--etcd.endpoints",
+	"clusters[0].discover":           "--etcd.discover",
+	"clusters[0].kubeadm_manifest":   "--etcd.kubeadm-manifest",
+	"clusters[0].tls":                "TLS flags",
+	"clusters[0].tls.ca_file":        "--etcd.ca-file",
+	"clusters[0].tls.cert_file":      "--etcd.cert-file",
+	"clusters[0].tls.key_file":       "--etcd.key-file",
+	"clusters[0].auth.username":      "--etcd.username",
+	"clusters[0].auth.password_file": "--etcd.password-file",
+	"clusters[0].backups":            "--backup.path",
+}
+
+// FromFlags validates the cluster that is configured with the --etcd.* and --backup.* flags.
+func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagByField) }
+
+// FromCluster validates a single cluster that does not come from a file. The names map gives the flag or
+// option that errors should name in place of a field path such as clusters[0].endpoints.
+func FromCluster(c Cluster, names map[string]string) (*Config, error) {
+	c.Name = "default"
+	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &diagnostics{originByPath: names})
 }

@@ -5,7 +5,6 @@ package config
 import (
 	"errors"
 	"os"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,13 +26,10 @@ func TestFindSuggestsSudo(t *testing.T) {
 			must(t, errors.Join(os.Chmod(".", 0o755), os.Chmod(test.unreadable, 0)))
 			defer os.Chmod(test.unreadable, 0o700)
 
-			// Root can read every file, so switch this thread to the nobody user. The switch has no effect
-			// unless the test runs as root.
+			// Root can read every file, so switch to the nobody user. The switch fails unless the test runs as root.
 			const nobodyUID = 65534
-			runtime.LockOSThread()
-			defer runtime.UnlockOSThread()
-			syscall.Setfsuid(nobodyUID)
-			defer syscall.Setfsuid(os.Geteuid())
+			defer syscall.Seteuid(os.Geteuid())
+			_ = syscall.Seteuid(nobodyUID)
 			if _, err := os.ReadFile(test.unreadable); !errors.Is(err, os.ErrPermission) {
 				t.Skip("this process cannot drop its permission to read all files")
 			}

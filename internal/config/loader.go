@@ -63,22 +63,6 @@ func (c *Config) Select(name string) (Cluster, error) {
 	return c.Clusters[i], nil
 }
 
-// CheckClusterName returns an error if name is invalid, or if file can be loaded and has no such cluster.
-func CheckClusterName(file, name string) error {
-	if !validName.MatchString(name) {
-		return fmt.Errorf("invalid cluster name %q", name)
-	}
-
-	if c, err := NewLoader(file).Load(); err == nil {
-		isValid := slices.ContainsFunc(c.Clusters, func(cluster Cluster) bool { return cluster.Name == name })
-		isFailed := slices.ContainsFunc(c.FailedClusters, func(f Failure) bool { return f.Name == name })
-		if !isValid && !isFailed {
-			return fmt.Errorf("there is no cluster %q in %s", name, file)
-		}
-	}
-	return nil
-}
-
 // Loader reads a configuration file and its cluster files. If a cluster becomes invalid, the cluster keeps its last
 // valid settings. A Loader is not safe for concurrent use.
 type Loader struct {
@@ -103,10 +87,7 @@ func (l *Loader) Load() (*Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", l.file, err)
 	}
-	return l.parse(data)
-}
 
-func (l *Loader) parse(data []byte) (*Config, error) {
 	main, diag, err := decodeConfig(l.file, data)
 	if err != nil {
 		return nil, err
@@ -131,25 +112,6 @@ func decodeConfig(file string, data []byte) (*Config, *diagnostics, error) {
 	return main, diag, nil
 }
 
-// StateDir returns the value of remediation.state_dir in a configuration file. It reads no other files and ignores
-// errors in other fields.
-func StateDir(file string) (string, error) {
-	data, err := readFile(file)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", file, err)
-	}
-
-	main, _, err := decodeConfig(file, data)
-	switch {
-	case err != nil:
-		return "", err
-	case main.Remediation == nil:
-		return Default[Remediation]().StateDir, nil
-	default:
-		return main.Remediation.StateDir, nil
-	}
-}
-
 // load validates a decoded configuration and applies it if it is valid. If there were decoding problems, load skips
 // validation, which would only add misleading follow-up errors.
 func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
@@ -170,12 +132,7 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 		main.Remediation = new(Default[Remediation]())
 	}
 
-	// Cluster files can change at any time, so remediation.clusters is validated only against the clusters in the main file.
-	validated := &Config{ClusterFiles: main.ClusterFiles}
-	for _, d := range next.inline {
-		validated.Clusters = append(validated.Clusters, d.cluster)
-	}
-	main.Remediation.check(at.field("remediation"), validated)
+	main.Remediation.check(at.field("remediation"), main)
 	if err := diag.err(); err != nil {
 		return nil, err
 	}
@@ -323,9 +280,9 @@ func chooseDefinition(
 	for _, d := range definitions {
 		errs = append(errs, d.err)
 		if d != chosen && !d.nameIsGuessed {
-			_, text := d.at.field("name").message(
+			duplicate := d.at.field("name").problemf(
 				"the name is already used in %s: rename or remove one of the two clusters", chosen.at.file)
-			errs = append(errs, errors.New(text))
+			errs = append(errs, duplicate.err)
 		}
 	}
 	return chosen, len(candidates) > 1, errors.Join(errs...)

@@ -180,7 +180,8 @@ func matchesName(pattern, cluster string) bool {
 	return matches
 }
 
-// check validates the remediation settings against the clusters in cfg, and fills in Actions.Listed.
+// check validates the remediation settings and fills in Actions.Listed. Cluster files can change at any time, so
+// Clusters is validated only against the clusters in the main file.
 func (r *Remediation) check(at location, cfg *Config) {
 	at.field("bearer_token_file").warnIfWorldReadable(r.BearerTokenFile)
 
@@ -245,4 +246,39 @@ func ParseEventsPrefix(prefix string) (string, error) {
 		return "", fmt.Errorf("invalid prefix %q: it must end with /events/ or /events/NAMESPACE/", prefix)
 	}
 	return prefix, nil
+}
+
+// StateDir returns the value of remediation.state_dir in a configuration file. It reads no other files and ignores
+// errors in other fields.
+func StateDir(file string) (string, error) {
+	data, err := readFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+
+	main, _, err := decodeConfig(file, data)
+	switch {
+	case err != nil:
+		return "", err
+	case main.Remediation == nil:
+		return Default[Remediation]().StateDir, nil
+	default:
+		return main.Remediation.StateDir, nil
+	}
+}
+
+// CheckClusterName returns an error if name is invalid, or if file can be loaded and has no such cluster.
+func CheckClusterName(file, name string) error {
+	if !validName.MatchString(name) {
+		return fmt.Errorf("invalid cluster name %q", name)
+	}
+
+	if c, err := NewLoader(file).Load(); err == nil {
+		isValid := slices.ContainsFunc(c.Clusters, func(cluster Cluster) bool { return cluster.Name == name })
+		isFailed := slices.ContainsFunc(c.FailedClusters, func(f Failure) bool { return f.Name == name })
+		if !isValid && !isFailed {
+			return fmt.Errorf("there is no cluster %q in %s", name, file)
+		}
+	}
+	return nil
 }
