@@ -14,6 +14,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/version"
+	"github.com/prometheus/exporter-toolkit/web"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
 	"github.com/etcdops/etcdops/collector"
@@ -236,6 +237,10 @@ func (f *flags) validate() error {
 		return fmt.Errorf("--timeout=%s is too short: use at least 1s", f.timeout)
 	case f.backupInterval <= 0:
 		return errors.New("--backup.interval must be positive")
+	}
+
+	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
+		return fmt.Errorf("--web.config.file: %w", err)
 	}
 
 	if f.externalURL == "" {

@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -77,11 +78,14 @@ func newClusters(o Options) *clusters {
 
 // apply opens new and changed clusters. An unchanged cluster keeps its connections and results, and a
 // removed cluster is closed once its last request has finished. apply must not be called concurrently.
-//
-// It returns false if any cluster could not be opened, in which case the caller should retry later.
-func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened bool) {
+func (c *clusters) apply(ctx context.Context, cfg *config.Config) {
 	old := c.byName
-	next, allOpened := c.openChanged(ctx, cfg.Clusters, old)
+	next := map[string]cluster{}
+	for _, settings := range cfg.Clusters {
+		if c.options.Shard.has(settings.Name) {
+			next[settings.Name] = c.update(ctx, settings, old[settings.Name].monitor)
+		}
+	}
 
 	for _, failed := range cfg.FailedClusters {
 		if !c.options.Shard.has(failed.Name) {
@@ -112,37 +116,20 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened boo
 		}
 	}
 	c.logChanges(old, next)
-	return allOpened
 }
 
-// openChanged returns this shard's clusters by name, with a new monitor for each new or changed cluster.
-// A cluster that cannot be opened keeps its old monitor, if it has one.
-func (c *clusters) openChanged(
-	ctx context.Context, configs []config.Cluster, old map[string]cluster,
-) (next map[string]cluster, allOpened bool) {
-	next = map[string]cluster{}
-	allOpened = true
+// update returns a cluster with a new monitor if the cluster is new or has changed. A cluster that cannot be opened
+// keeps its old monitor, which may be nil.
+func (c *clusters) update(ctx context.Context, cfg config.Cluster, old *monitor) cluster {
+	entry := cluster{name: cfg.Name, labels: cfg.Labels, monitor: old}
+	cfg.Labels = nil // changing the labels must not restart the monitor
 
-	for _, cfg := range configs {
-		if !c.options.Shard.has(cfg.Name) {
-			continue
-		}
-
-		entry := cluster{name: cfg.Name, labels: cfg.Labels, monitor: old[cfg.Name].monitor}
-		cfg.Labels = nil // changing the labels must not restart the monitor
-
-		if entry.monitor == nil || !entry.monitor.config.Equal(cfg) {
-			opened, err := c.open(ctx, cfg)
-			if err != nil {
-				entry.configErr = err
-				allOpened = false
-			} else {
-				entry.monitor = opened
-			}
-		}
-		next[entry.name] = entry
+	if old == nil || !old.config.Equal(cfg) {
+		opened, err := c.open(ctx, cfg)
+		entry.monitor = cmp.Or(opened, old)
+		entry.configErr = err
 	}
-	return next, allOpened
+	return entry
 }
 
 // logChanges logs new configuration errors and the clusters that were added, changed, or removed. At
@@ -235,11 +222,12 @@ func (c *clusters) list() []cluster {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 
-	var all []cluster
-	for _, name := range slices.Sorted(maps.Keys(c.byName)) {
-		all = append(all, c.byName[name])
-	}
-	return all
+	return slices.SortedFunc(maps.Values(c.byName), func(a, b cluster) int { return cmp.Compare(a.name, b.name) })
+}
+
+// failed returns the clusters whose configuration is invalid or could not be applied.
+func (c *clusters) failed() []cluster {
+	return slices.DeleteFunc(c.list(), func(entry cluster) bool { return entry.configErr == nil })
 }
 
 // close closes all clusters. It gives up waiting after shutdownTimeout because a read from an unresponsive

@@ -64,15 +64,14 @@ func staticText(body string) http.HandlerFunc {
 }
 
 func (s *server) handleReload(w http.ResponseWriter, r *http.Request) {
-	failed, err := s.reload(r.Context())
-	if err != nil {
+	if err := s.reload(r.Context()); err != nil {
 		http.Error(w, "reload failed, keeping the previous configuration:\n"+err.Error(), http.StatusInternalServerError)
 		return
 	}
 
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	fmt.Fprintln(w, "reloaded")
-	for _, c := range failed {
+	for _, c := range s.clusters.failed() {
 		fmt.Fprintf(w, "cluster %s has an invalid configuration: %v\n", c.name, c.configErr)
 	}
 }

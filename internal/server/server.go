@@ -6,7 +6,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -58,41 +57,31 @@ type server struct {
 	clusters *clusters
 	registry *prometheus.Registry
 
-	reloadMu   sync.Mutex     // guards the fields in this block
-	loader     *config.Loader // nil without a configuration file
-	config     *config.Config // the active configuration
-	needsRetry bool           // whether any cluster in config could not be opened
+	reloadMu sync.Mutex     // guards the fields in this block
+	loader   *config.Loader // nil without a configuration file
+	config   *config.Config // the active configuration
 
 	reloadSuccessful prometheus.Gauge
 	reloadTime       prometheus.Gauge
 }
 
-// Check loads and validates the exporter's configuration and the web server's configuration.
+// Check loads and validates the configuration. Unlike Run, it fails if any cluster is invalid.
 func Check(o Options) (*config.Config, error) {
-	cfg, err := loadStrict(o)
+	cfg, err := newServer(o).load()
 	if err != nil {
 		return nil, err
 	}
+	return cfg, errors.Join(cfg.Err(), checkStores(cfg))
+}
 
-	// Open the backup stores because some invalid settings go undetected until a store's client is created.
+// checkStores opens the backup stores because some invalid settings go undetected until a store's client is created.
+func checkStores(cfg *config.Config) error {
 	var errs []error
 	for _, c := range cfg.Clusters {
 		_, err := backup.Open(c, slog.New(slog.DiscardHandler))
 		errs = append(errs, err)
 	}
-
-	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
-		errs = append(errs, fmt.Errorf("--web.config.file: %w", err))
-	}
-	return cfg, errors.Join(errs...)
-}
-
-// loadStrict reads the configuration. Unlike server.load, it fails if any cluster is invalid.
-func loadStrict(o Options) (*config.Config, error) {
-	if o.ConfigFile != "" {
-		return config.Load(o.ConfigFile)
-	}
-	return config.FromFlags(o.Cluster)
+	return errors.Join(errs...)
 }
 
 // Run serves HTTP requests until ctx is done. Each signal on the reload channel reloads the configuration.
@@ -101,10 +90,6 @@ func Run(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	cfg, err := s.load()
 	if err != nil {
 		return err
-	}
-
-	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
-		return fmt.Errorf("--web.config.file: %w", err)
 	}
 
 	o.Logger.Info("starting etcd_exporter",
@@ -149,23 +134,18 @@ func newServer(o Options) *server {
 // load reads the configuration. An invalid cluster file does not cause an error. Neither do missing
 // credentials or a backup store that cannot be opened, unless there is only one cluster and no cluster_files.
 func (s *server) load() (*config.Config, error) {
-	var cfg *config.Config
-	var err error
-	if s.loader != nil {
-		cfg, err = s.loader.Load()
-	} else {
-		cfg, err = config.FromFlags(s.options.Cluster)
+	if s.loader == nil {
+		return config.FromFlags(s.options.Cluster)
 	}
+
+	cfg, err := s.loader.Load()
 	if err != nil {
 		return nil, err
 	}
 
-	// The loader does not open backup stores. If there is only one cluster, check its stores here.
 	hasSingleCluster := len(cfg.Clusters) == 1 && len(cfg.FailedClusters) == 0 && len(cfg.ClusterFiles) == 0
 	if hasSingleCluster {
-		if _, err := backup.Open(cfg.Clusters[0], slog.New(slog.DiscardHandler)); err != nil {
-			return nil, err
-		}
+		return cfg, checkStores(cfg)
 	}
 	return cfg, nil
 }
@@ -178,7 +158,7 @@ func (s *server) watchConfig(ctx context.Context, reload <-chan os.Signal) {
 	for {
 		select {
 		case <-reload:
-			_, _ = s.reload(ctx) // reload logs its errors
+			_ = s.reload(ctx) // reload logs its errors
 		case <-ticker.C:
 			s.refresh(ctx)
 		case <-ctx.Done():
@@ -216,9 +196,9 @@ func (s *server) serve(ctx context.Context) error {
 	return nil
 }
 
-// reload rereads the configuration and returns the clusters whose settings are invalid. If the configuration
-// cannot be loaded at all, reload returns an error and the previous configuration stays active.
-func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
+// reload rereads the configuration. If the configuration cannot be loaded at all, reload returns an error and the
+// previous configuration stays active.
+func (s *server) reload(ctx context.Context) error {
 	s.reloadMu.Lock() // lock before loading so that an older configuration cannot replace a newer one
 	defer s.reloadMu.Unlock()
 
@@ -226,15 +206,13 @@ func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
 	if err != nil {
 		s.reloadSuccessful.Set(0)
 		s.log.Error("reload failed, keeping the previous configuration", "err", err)
-		return nil, err
+		return err
 	}
 
 	s.apply(ctx, cfg)
 	s.recordReload()
 	s.log.Info("configuration reloaded", "clusters", len(cfg.Clusters))
-
-	isValid := func(c cluster) bool { return c.configErr == nil }
-	return slices.DeleteFunc(s.clusters.list(), isValid), nil
+	return nil
 }
 
 // recordReload records a successful load in the metrics.
@@ -254,7 +232,7 @@ func (s *server) refresh(ctx context.Context) {
 
 	if cfg, changed := s.loader.Refresh(); changed {
 		s.apply(ctx, cfg)
-	} else if s.needsRetry {
+	} else if len(s.clusters.failed()) > 0 {
 		s.apply(ctx, s.config)
 	}
 }
@@ -268,6 +246,6 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 	}
 
 	// Clusters must outlive ctx so that running scrapes can finish at shutdown.
-	s.needsRetry = !s.clusters.apply(context.WithoutCancel(ctx), cfg)
+	s.clusters.apply(context.WithoutCancel(ctx), cfg)
 	s.config = cfg
 }
