@@ -12,7 +12,7 @@ import (
 // Command describes how to start etcd_remediator for a cluster, so that a suggested command works when it is
 // pasted. Each flag is one word, such as --cluster=prod.
 type Command struct {
-	Sudo         []string // the word sudo, if the operator used it
+	Sudo         []string // sudo and its flags, if the operator used it
 	Program      string   // such as ./etcd_remediator
 	ClusterFlags []string // select the cluster
 	ActionFlags  []string // apply only to the run's own action
@@ -46,7 +46,10 @@ func (r *run) suggestEtcdctl(url string, args ...string) string {
 	tls := r.cluster.Config.TLS
 	auth := r.cluster.Config.Auth
 
-	words := slices.Concat(r.Command.Sudo, []string{"etcdctl"}, args, []string{"--endpoints=" + url})
+	// Omit sudo's -E, because etcdctl rejects a flag whose variable is also set.
+	sudo := r.Command.Sudo[:min(len(r.Command.Sudo), 1)]
+
+	words := slices.Concat(sudo, []string{"etcdctl"}, args, []string{"--endpoints=" + url})
 	for _, flag := range []string{"--cacert=" + tls.CAFile, "--cert=" + tls.CertFile, "--key=" + tls.KeyFile, "--user=" + auth.Username} {
 		if !strings.HasSuffix(flag, "=") {
 			words = append(words, flag)

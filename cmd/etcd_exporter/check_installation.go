@@ -17,11 +17,6 @@ import (
 
 const installationCommand = "check-installation"
 
-// repeatable is a flag value that may be given multiple times.
-type repeatable struct{ cli.Value }
-
-func (repeatable) IsCumulative() bool { return true }
-
 func (f *flags) addInstallationCommand() {
 	o := &f.installation
 	c := f.app.Command(installationCommand, "Check that the exporters, remediators, and alerting rules work. "+
@@ -29,7 +24,7 @@ func (f *flags) addInstallationCommand() {
 
 	c.Flag("exporter", "URL of the Service for a cluster's exporters or for one shard of a fleet. "+
 		"Every address that the host name resolves to is checked. Can be repeated. (default: none)").PlaceHolder("URL").
-		SetValue(repeatable{httpURL("--exporter", func(u *url.URL) { o.Exporters = append(o.Exporters, u) })})
+		SetValue(cli.Repeatable{Value: httpURL("--exporter", func(u *url.URL) { o.Exporters = append(o.Exporters, u) })})
 	c.Flag("exporter.credentials", "Directory with the files ca.crt, username, and password for the exporters. (default: none)").
 		PlaceHolder("DIR").SetValue(cli.Value(func(dir string) error {
 		o.ExporterClient.TLSConfig.CAFile = filepath.Join(dir, "ca.crt")
@@ -51,20 +46,6 @@ func (f *flags) addInstallationCommand() {
 		PlaceHolder("URL").SetValue(httpURL("--prometheus.url", func(u *url.URL) { o.Prometheus = u }))
 	c.Flag("wait", "How long to keep retrying until all checks pass.").
 		Default("3m").SetValue(cli.Duration("--wait", &o.Wait))
-}
-
-// httpURL returns a flag value that parses an HTTP or HTTPS URL and passes it to set. The error message
-// omits the URL, which may contain a password.
-func httpURL(flag string, set func(*url.URL)) cli.Value {
-	return func(text string) error {
-		u, err := url.Parse(text)
-		if err != nil || !isHTTP(u) || u.Hostname() == "" {
-			return fmt.Errorf("invalid %s: use http://host:port or https://host:port", flag)
-		}
-
-		set(u)
-		return nil
-	}
 }
 
 func (f *flags) checkInstallation(ctx context.Context, stdout, stderr io.Writer) int {

@@ -5,7 +5,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"text/template"
@@ -87,27 +86,12 @@ func addOutputFlag(command *kingpin.CmdClause, output *string) {
 // target returns the cluster for the status, top, and report commands. Unlike serve, these commands have no
 // default endpoint, and they discover members by default.
 func (f *flags) target() cli.Target {
-	t := cli.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
-	if !f.isSet("etcd.endpoints") {
+	t := cli.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Args: f.app.Words("etcd.")}
+	if !f.app.IsSet("etcd.endpoints") {
 		t.Flags.Endpoints = nil
 	}
-	if !f.isSet("etcd.discover") {
+	if !f.app.IsSet("etcd.discover") {
 		t.Flags.Discover = true
-	}
-
-	// Record the --etcd.* flags for the etcd_remediator commands that status suggests. The only boolean
-	// flag, --etcd.discover, is on by default in those commands, so record it only if the user turned it
-	// off.
-	for _, flag := range f.app.Model().Flags {
-		if !strings.HasPrefix(flag.Name, "etcd.") || !f.isSet(flag.Name) {
-			continue
-		}
-
-		if !flag.IsBoolFlag() {
-			t.Args = append(t.Args, "--"+flag.Name+"="+flag.String())
-		} else if flag.String() == "false" {
-			t.Args = append(t.Args, "--no-"+flag.Name)
-		}
 	}
 	return t
 }

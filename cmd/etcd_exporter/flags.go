@@ -3,17 +3,15 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/alecthomas/kingpin/v2"
-	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
@@ -31,11 +29,9 @@ const help = "A read-only Prometheus exporter for etcd clusters. It monitors dat
 
 // flags holds etcd_exporter's command line.
 type flags struct {
-	app         *kingpin.Application
-	stderr      io.Writer
-	setByUser   map[string]*bool // keyed by the name of a global flag
-	command     string           // the selected command
-	printedInfo bool             // whether --help or --version has been handled
+	app     *cli.App
+	stderr  io.Writer
+	command string // the selected command
 
 	// Global flags.
 	options         server.Options
@@ -43,9 +39,6 @@ type flags struct {
 	disableDefaults bool
 	backupPaths     []string
 	backupInterval  time.Duration
-	externalURL     string
-	logLevel        string
-	logFormat       string
 	checkConfig     bool
 
 	// Flags and arguments of individual commands.
@@ -59,18 +52,7 @@ type flags struct {
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
-	f := &flags{
-		app:        kingpin.New("etcd_exporter", help),
-		stderr:     stderr,
-		setByUser:  map[string]*bool{},
-		collectors: map[string]*bool{},
-	}
-
-	f.app.UsageWriter(stdout).ErrorWriter(stderr)
-	f.app.Terminate(func(int) { f.printedInfo = true })
-	f.app.Version(version.Print("etcd_exporter"))
-	f.app.HelpFlag.Short('h')
-
+	f := &flags{app: cli.NewApp("etcd_exporter", help, stdout, stderr), stderr: stderr, collectors: map[string]*bool{}}
 	f.addClusterFlags()
 	f.addExporterFlags()
 	f.addCollectorFlags()
@@ -79,52 +61,38 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	return f
 }
 
-// flag declares a global flag and tracks whether the user sets it.
-func (f *flags) flag(name, help string) *kingpin.FlagClause {
-	f.setByUser[name] = new(bool)
-	return f.app.Flag(name, help).IsSetByUser(f.setByUser[name])
-}
-
-// isSet reports whether the user set a flag that was declared with f.flag.
-func (f *flags) isSet(name string) bool { return *f.setByUser[name] }
-
 func (f *flags) addClusterFlags() {
 	f.options.Cluster = config.Default[config.Cluster]()
-	cli.AddEtcdFlags(f.flag, &f.options.Cluster)
+	cli.AddEtcdFlags(f.app.Flag, &f.options.Cluster)
 	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
 
-	f.flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+
+	f.app.Flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+
 		"The path is also the value of the store label. Can be repeated. (default: none)").
 		PlaceHolder("PATH").StringsVar(&f.backupPaths)
-	f.flag("backup.interval", "Expected time between backups.").
+	f.app.Flag("backup.interval", "Expected time between backups.").
 		Default("24h").SetValue(cli.Duration("--backup.interval", &f.backupInterval))
 }
 
 func (f *flags) addExporterFlags() {
-	f.flag("config.file", "YAML configuration file. Cannot be combined with --etcd.* or --backup.* flags. (default: none)").
+	f.app.Flag("config.file", "YAML configuration file. Cannot be combined with --etcd.* or --backup.* flags. (default: none)").
 		PlaceHolder("FILE").StringVar(&f.options.ConfigFile)
-	f.flag("config.check", "Validate the configuration and exit with status 0 if it is valid, or 1 if not. (default: off)").
+	f.app.Flag("config.check", "Validate the configuration and exit with status 0 if it is valid, or 1 if not. (default: off)").
 		BoolVar(&f.checkConfig)
 
-	f.flag("shard", "Only monitor the clusters in shard I of N, where I is between 0 and N-1. Clusters are assigned "+
+	f.app.Flag("shard", "Only monitor the clusters in shard I of N, where I is between 0 and N-1. Clusters are assigned "+
 		"by a hash of their name. Run N processes with the same configuration. (default: all clusters)").
 		PlaceHolder("I/N").SetValue(&f.options.Shard)
-	f.flag("limit.snapshot-reads", "Maximum number of snapshots to read concurrently across all clusters. "+
+	f.app.Flag("limit.snapshot-reads", "Maximum number of snapshots to read concurrently across all clusters. "+
 		"A read that stalls for 5s stops counting toward the limit.").
 		Default("4").IntVar(&f.options.MaxSnapshotReads)
-	f.flag("limit.key-counts", "Maximum number of key counts to run concurrently across all clusters. "+
+	f.app.Flag("limit.key-counts", "Maximum number of key counts to run concurrently across all clusters. "+
 		"A count that stalls for 3s stops counting toward the limit.").
 		Default("8").IntVar(&f.options.MaxKeyCounts)
 
-	f.flag("scrape.timeout", "Maximum duration of a scrape. A shorter timeout sent by Prometheus takes precedence.").
+	f.app.Flag("scrape.timeout", "Maximum duration of a scrape. A shorter timeout sent by Prometheus takes precedence.").
 		Default("5s").SetValue(cli.Duration("--scrape.timeout", &f.options.ScrapeTimeout))
-	f.flag("scrape.timeout-offset", "Offset to subtract from the timeout sent by Prometheus.").
+	f.app.Flag("scrape.timeout-offset", "Offset to subtract from the timeout sent by Prometheus.").
 		Default("250ms").SetValue(cli.Duration("--scrape.timeout-offset", &f.options.TimeoutOffset))
-
-	f.flag("log.level", "Only log messages with the given severity or above: debug, info, warn, or error.").
-		Default("info").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
-	f.flag("log.format", "Output format of log messages: logfmt or json.").
-		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))
 }
 
 func (f *flags) addCollectorFlags() {
@@ -133,21 +101,21 @@ func (f *flags) addCollectorFlags() {
 		if c.EnabledByDefault {
 			state = "on; disable with --no-collector." + c.Name
 		}
-		f.collectors[c.Name] = f.flag("collector."+c.Name, c.Help+" (default: "+state+")").
+		f.collectors[c.Name] = f.app.Flag("collector."+c.Name, c.Help+" (default: "+state+")").
 			Default(strconv.FormatBool(c.EnabledByDefault)).Bool()
 	}
 
-	f.flag("collector.disable-defaults", "Run only the collectors that are explicitly enabled. "+
+	f.app.Flag("collector.disable-defaults", "Run only the collectors that are explicitly enabled. "+
 		"Even without collectors, the exporter can forward etcd's own metrics at /native. (default: off)").
 		BoolVar(&f.disableDefaults)
 }
 
 func (f *flags) addWebFlags() {
 	f.options.Web = kingpinflag.AddFlags(f.app, ":10379")
-	f.flag("web.external-url", "URL of the exporter to use in /sd responses, such as https://exporter.example:10379. "+
+	f.app.Flag("web.external-url", "URL of the exporter to use in /sd responses, such as https://exporter.example:10379. "+
 		"(default: the Host header of the request)").
-		PlaceHolder("URL").StringVar(&f.externalURL)
-	f.flag("web.enable-pprof", "Serve Go runtime profiles at /debug/pprof/. (default: off)").BoolVar(&f.options.Pprof)
+		PlaceHolder("URL").SetValue(httpURL("--web.external-url", func(u *url.URL) { f.options.ExternalURL = u }))
+	f.app.Flag("web.enable-pprof", "Serve Go runtime profiles at /debug/pprof/. (default: off)").BoolVar(&f.options.Pprof)
 }
 
 // parse parses and validates the command line.
@@ -160,7 +128,7 @@ func (f *flags) parse(args []string) (server.Options, error) {
 	var err error
 	f.command, err = f.app.Parse(args)
 	switch {
-	case f.printedInfo: // --help and --version do not require arguments
+	case f.app.PrintedInfo: // --help and --version do not require arguments
 		return *o, nil
 	case err != nil:
 		return *o, err
@@ -169,20 +137,20 @@ func (f *flags) parse(args []string) (server.Options, error) {
 	f.fillCluster(&o.Cluster)
 
 	for _, c := range collector.All() {
-		isDisabledDefault := f.disableDefaults && !f.isSet("collector."+c.Name)
+		isDisabledDefault := f.disableDefaults && !f.app.IsSet("collector."+c.Name)
 		if *f.collectors[c.Name] && !isDisabledDefault {
 			o.Collectors = append(o.Collectors, c.Name)
 		}
 	}
 
-	o.Logger = cli.NewLogger(f.stderr, f.logLevel, f.logFormat)
+	o.Logger = f.app.NewLogger(f.stderr)
 	return *o, f.validate()
 }
 
 // fillCluster adds the backup stores to c. If a kubeadm manifest is given, fillCluster also removes the
 // default endpoint so that only explicit endpoints override the manifest.
 func (f *flags) fillCluster(c *config.Cluster) {
-	if !f.isSet("etcd.endpoints") && c.KubeadmManifest != "" {
+	if !f.app.IsSet("etcd.endpoints") && c.KubeadmManifest != "" {
 		c.Endpoints = nil
 	}
 
@@ -216,16 +184,10 @@ func (f *flags) checkMissingValues(args []string) error {
 // validate checks flag combinations and the values that kingpin does not check.
 func (f *flags) validate() error {
 	o := &f.options
-	conflicting := f.clusterFlagsSet()
 	usesTimeout := f.command == statusCommand || f.command == reportCommand
 
 	switch {
-	case f.isSet("config.file") && o.ConfigFile == "":
-		return errors.New("--config.file requires a path")
-	case o.ConfigFile != "" && len(conflicting) > 0:
-		return fmt.Errorf("--config.file cannot be used with %s: move these settings to the configuration file",
-			strings.Join(conflicting, ", "))
-	case f.isSet("shard") && o.ConfigFile == "":
+	case f.app.IsSet("shard") && o.ConfigFile == "":
 		return errors.New("--shard requires --config.file")
 	case o.MaxSnapshotReads < 1 || o.MaxKeyCounts < 1:
 		return errors.New("--limit.snapshot-reads and --limit.key-counts must be at least 1")
@@ -237,48 +199,26 @@ func (f *flags) validate() error {
 		return fmt.Errorf("--timeout=%s is too short: use at least 1s", f.timeout)
 	case f.backupInterval <= 0:
 		return errors.New("--backup.interval must be positive")
+	case o.ExternalURL != nil && (o.ExternalURL.User != nil || o.ExternalURL.RawQuery != ""):
+		return errors.New("invalid --web.external-url: a scrape target cannot have credentials or a query")
 	}
 
 	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
 		return fmt.Errorf("--web.config.file: %w", err)
 	}
+	return cmp.Or(f.app.CheckReplacedByFile("etcd."), f.app.CheckReplacedByFile("backup."))
+}
 
-	if f.externalURL == "" {
+// httpURL returns a flag value that parses an HTTP or HTTPS URL and passes it to set. The error message
+// omits the URL, which may contain a password.
+func httpURL(flag string, set func(*url.URL)) cli.Value {
+	return func(text string) error {
+		u, err := url.Parse(text)
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" {
+			return fmt.Errorf("invalid %s: use http://host:port or https://host:port", flag)
+		}
+
+		set(u)
 		return nil
 	}
-	var err error
-	o.ExternalURL, err = parseExternalURL(f.externalURL)
-	return err
 }
-
-// clusterFlagsSet returns the --etcd.* and --backup.* flags that the user set, sorted by name.
-func (f *flags) clusterFlagsSet() []string {
-	var names []string
-	for name := range f.setByUser {
-		describesCluster := strings.HasPrefix(name, "etcd.") || strings.HasPrefix(name, "backup.")
-		if describesCluster && f.isSet(name) {
-			names = append(names, "--"+name)
-		}
-	}
-
-	slices.Sort(names)
-	return names
-}
-
-// parseExternalURL parses --web.external-url. Its error omits the value, which may contain a password.
-func parseExternalURL(text string) (*url.URL, error) {
-	errInvalid := errors.New("invalid --web.external-url: use http://host:port or https://host:port")
-
-	u, err := url.Parse(text)
-	if err != nil || !isHTTP(u) || u.Host == "" {
-		return nil, errInvalid
-	}
-
-	// A service discovery target cannot include credentials, a query, or a fragment.
-	if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, errInvalid
-	}
-	return u, nil
-}
-
-func isHTTP(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }

@@ -33,7 +33,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		}
 		return 1
 	}
-	if flags.printedInfo {
+	if flags.app.PrintedInfo {
 		return 0
 	}
 

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,12 +11,10 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
-	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
-	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/server"
 )
 
@@ -48,16 +45,13 @@ const (
 
 // flags holds the parsed command line.
 type flags struct {
-	app            *kingpin.Application
+	app            *cli.App
 	stdout, stderr io.Writer
 	actionsByFlag  map[string][]string // for the flags that apply only to some actions
-	printedInfo    bool                // kingpin has printed the help or the version
 
 	command    string
 	configFile string
 	cluster    string
-	logLevel   string
-	logFormat  string
 
 	mode  string
 	serve server.Options
@@ -68,33 +62,19 @@ type flags struct {
 	backupPath  string
 	etcd        config.Cluster
 	overrides   overrides
-	commandLine remediate.Command
+	actionFlags []string // the flags in actionsByFlag that were given, which suggested commands repeat
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
-	f := &flags{app: kingpin.New("etcd_remediator", help), stdout: stdout, stderr: stderr, actionsByFlag: map[string][]string{}}
+	f := &flags{app: cli.NewApp("etcd_remediator", help, stdout, stderr), stdout: stdout, stderr: stderr, actionsByFlag: map[string][]string{}}
 	f.etcd = config.Default[config.Cluster]()
 	f.etcd.Discover = true
-
-	f.app.UsageWriter(stdout).ErrorWriter(stderr)
-	f.app.Version(version.Print("etcd_remediator"))
-	f.app.HelpFlag.Short('h')
-
-	// kingpin calls this function instead of os.Exit after printing the help or the version. Parsing then continues,
-	// so discard any further output to avoid printing the help twice.
-	f.app.Terminate(func(int) {
-		f.printedInfo = true
-		f.app.UsageWriter(io.Discard)
-	})
 
 	f.app.Flag("config.file", "Path to the YAML configuration file. Without it, plan and run find etcd through the "+
 		"--etcd.* flags, the ETCDCTL_* environment variables, or the files of a kubeadm, k3s, or RKE2 node.").
 		PlaceHolder("FILE").StringVar(&f.configFile)
-	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn, or error. "+
-		"(default: info for serve, error for other commands)").
-		PlaceHolder("LEVEL").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
-	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
-		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))
+	f.app.GetFlag("log.level").PlaceHolder("LEVEL").Help("Only log messages with the given severity or above: " +
+		"debug, info, warn, or error. (default: info for serve, error for other commands)")
 
 	f.addServeFlags(f.app.Command(serveCommand,
 		"Watch the clusters, and run the configured actions in an outage, on a schedule, or when an alert fires."))
@@ -142,18 +122,12 @@ func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 
 // parse parses and validates the command line. Any error it returns fits on one line.
 func (f *flags) parse(args []string) error {
-	var given []*kingpin.ParseElement
-	f.app.Action(func(c *kingpin.ParseContext) error {
-		given = c.Elements
-		return nil
-	})
-
 	var err error
 	f.command, err = f.app.Parse(args)
 	switch {
-	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // ignore errors such as missing arguments
+	case f.app.PrintedInfo && slices.ContainsFunc(args, isInfoFlag): // ignore errors such as missing arguments
 		return nil
-	case f.printedInfo: // kingpin prints its help when there is no command
+	case f.app.PrintedInfo: // kingpin prints its help when there is no command
 		return errors.New("a command is required: serve, plan, run, pause, resume, or check-config")
 	case err != nil:
 		return err
@@ -161,52 +135,25 @@ func (f *flags) parse(args []string) error {
 		return errors.New("--config.file is required")
 	}
 
-	defaultLevel := "error" // the other commands print what they do
-	if f.command == serveCommand {
-		defaultLevel = "info"
+	if f.command != serveCommand && !f.app.IsSet("log.level") {
+		f.app.LogLevel = "error" // the other commands print what they do
 	}
-	f.serve.Logger = cli.NewLogger(f.stderr, cmp.Or(f.logLevel, defaultLevel), f.logFormat)
+	f.serve.Logger = f.app.NewLogger(f.stderr)
 
 	if f.action == config.ActionSnapshot && f.configFile == "" && f.backupPath == "" {
 		f.backupPath, _ = os.Getwd() // without it, the action asks for --backup.path
 	}
 
-	f.commandLine.Program = os.Args[0]
-	if os.Getenv("SUDO_USER") != "" {
-		f.commandLine.Sudo = []string{"sudo"}
-	}
-	for _, element := range given {
-		if flag, ok := element.Clause.(*kingpin.FlagClause); ok {
-			if err := f.noteFlag(flag.Model(), *element.Value); err != nil {
-				return err
-			}
+	for _, flag := range f.app.Given {
+		actions, isForAction := f.actionsByFlag[flag.Name]
+		switch {
+		case isForAction && !slices.Contains(actions, f.action):
+			return fmt.Errorf("--%s only applies to %s", flag.Name, strings.Join(actions, " and "))
+		case isForAction:
+			f.actionFlags = append(f.actionFlags, flag.Word)
 		}
 	}
-	return nil
-}
-
-// noteFlag validates a flag that was given, and adds it to the commands that messages suggest.
-func (f *flags) noteFlag(flag *kingpin.FlagModel, value string) error {
-	word := "--" + flag.Name + "=" + value
-	if flag.IsBoolFlag() {
-		word = map[string]string{"true": "--", "false": "--no-"}[value] + flag.Name
-	}
-	actions, isForAction := f.actionsByFlag[flag.Name]
-	isForEtcd := strings.HasPrefix(flag.Name, "etcd.")
-
-	switch {
-	case (flag.Name == "config.file" || flag.Name == "cluster") && value == "": // probably an unset shell variable
-		return fmt.Errorf("--%s requires a value", flag.Name)
-	case isForEtcd && f.configFile != "":
-		return fmt.Errorf("--config.file cannot be used with --%s: move that setting to the configuration file", flag.Name)
-	case isForAction && !slices.Contains(actions, f.action):
-		return fmt.Errorf("--%s only applies to %s", flag.Name, strings.Join(actions, " and "))
-	case isForAction:
-		f.commandLine.ActionFlags = append(f.commandLine.ActionFlags, word)
-	case isForEtcd || slices.Contains([]string{"config.file", "cluster", "accept-known-issue"}, flag.Name):
-		f.commandLine.ClusterFlags = append(f.commandLine.ClusterFlags, word)
-	}
-	return nil
+	return f.app.CheckReplacedByFile("etcd.")
 }
 
 // isInfoFlag reports whether arg requests the help or the version.

@@ -34,7 +34,7 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	if err := f.parse(args); err != nil {
 		return f.fail(exitUsage, fmt.Errorf("%w; see etcd_remediator --help", err))
 	}
-	if f.printedInfo {
+	if f.app.PrintedInfo {
 		return exitDone
 	}
 

@@ -35,7 +35,7 @@ func TestBadCommandLines(t *testing.T) {
 		{args: "", want: "command", printsHelp: true},
 		{args: "--config.file=x", want: "command", printsHelp: true},
 		{args: "serve", want: "--config.file is required"},
-		{args: "serve --config.file=", want: "--config.file is required"},
+		{args: "serve --config.file=", want: "--config.file requires a value"},
 		{args: "serve --config.file=x --mode=act", want: "--mode"},
 		{args: "serve --config.file=x --nope", want: "--nope"},
 		{args: "plan --config.file=x", want: "ACTION"},

@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"golang.org/x/term"
 
-	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/remediate"
 )
@@ -28,25 +29,29 @@ func (f *flags) runAction(ctx context.Context, stdin *os.File) int {
 		person.ask = func(question string) bool { return confirm(ctx, stdin, f.stderr, question) }
 	}
 
-	cfg, source, err := f.loadConfig()
+	target := cli.Target{ConfigFile: f.configFile, Name: f.cluster, Flags: f.etcd, Args: f.app.Words("etcd.")}
+	cfg, source, err := target.Find(1)
 	if err != nil {
 		return f.fail(exitUsage, err)
 	}
-	selected, err := cfg.Select(f.cluster)
-	if err != nil {
-		return f.fail(exitUsage, err)
-	}
+	selected := cfg.Clusters[0]
 	fmt.Fprintf(f.stderr, "Using cluster %s at %s (from %s)\n", selected.Name, strings.Join(selected.Endpoints, ", "), source)
 
 	cluster := remediate.NewCluster(selected, &remediate.StateFile{}, f.serve.Logger)
 	defer cluster.Close()
 
+	command := remediate.Command{
+		Sudo:         cli.Sudo(),
+		Program:      os.Args[0],
+		ClusterFlags: slices.Concat(target.ClusterFlags(selected, source), f.app.Words("accept-known-issue")),
+		ActionFlags:  f.actionFlags,
+	}
 	report := cluster.Run(ctx, remediate.Request{
 		Action:     f.action,
 		Trigger:    "manual",
 		Settings:   f.overrides.apply(*cfg.Remediation),
 		DryRun:     f.command == planCommand,
-		Command:    f.commandLine,
+		Command:    command,
 		Operator:   person,
 		BackupPath: f.backupPath,
 	})
@@ -65,16 +70,6 @@ func (f *flags) runAction(ctx context.Context, stdin *os.File) int {
 	default:
 		return exitDone
 	}
-}
-
-// loadConfig returns the configuration and a description of where it came from.
-func (f *flags) loadConfig() (cfg *config.Config, source string, err error) {
-	if f.configFile == "" {
-		return config.Find(f.etcd, os.Getenv)
-	}
-
-	cfg, err = config.NewLoader(f.configFile).Load()
-	return cfg, f.configFile, err
 }
 
 func (f *flags) printReport(report *remediate.Report, sawPlan bool) error {

@@ -7,9 +7,6 @@ import (
 	"io"
 	"path/filepath"
 
-	"github.com/alecthomas/kingpin/v2"
-	"github.com/prometheus/common/version"
-
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/drill"
 )
@@ -33,11 +30,8 @@ const (
 
 // flags holds the parsed command line.
 type flags struct {
-	app         *kingpin.Application
-	command     string
-	printedInfo bool // --help or --version has been handled
-	logLevel    string
-	logFormat   string
+	app     *cli.App
+	command string
 
 	options drill.Options
 	get     drill.ObjectRef // arguments of the get command
@@ -45,18 +39,9 @@ type flags struct {
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
-	f := &flags{app: kingpin.New("etcd_restore_drill", help)}
-	f.app.UsageWriter(stdout).ErrorWriter(stderr)
-	f.app.Terminate(func(int) { f.printedInfo = true })
-	f.app.Version(version.Print("etcd_restore_drill"))
-	f.app.HelpFlag.Short('h')
-
+	f := &flags{app: cli.NewApp("etcd_restore_drill", help, stdout, stderr)}
 	f.addDrillFlags()
 	f.addAPIServerFlags()
-	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn, or error.").
-		Default("info").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
-	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
-		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))
 
 	f.app.Command(drillCommand, "Run a restore drill. This is the default command.").Default()
 

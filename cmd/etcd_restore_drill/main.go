@@ -14,7 +14,6 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/drill"
 )
 
@@ -41,7 +40,7 @@ func main() {
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f := newFlags(stdout, stderr)
 	err := f.parse(args)
-	if f.printedInfo {
+	if f.app.PrintedInfo {
 		return exitSuccess
 	}
 	if err != nil {
@@ -57,7 +56,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return exitSuccess
 	}
 
-	log := cli.NewLogger(stderr, f.logLevel, f.logFormat)
+	log := f.app.NewLogger(stderr)
 	d, err := drill.New(f.options, stdout, log)
 	if err != nil {
 		fmt.Fprintln(stderr, "etcd_restore_drill:", err)

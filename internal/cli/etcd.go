@@ -5,7 +5,6 @@ package cli
 import (
 	"errors"
 	"strconv"
-	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -17,7 +16,13 @@ import (
 func AddEtcdFlags(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 	flag("etcd.endpoints", "Comma-separated client URLs of the etcd members. "+
 		"As with etcdctl, HOST:PORT and Unix sockets are also accepted. Can be repeated.").
-		SetValue((*endpointList)(&c.Endpoints))
+		SetValue(Repeatable{func(text string) error {
+			c.Endpoints = config.AppendEndpoints(c.Endpoints, text)
+			if len(c.Endpoints) == 0 { // an unset shell variable must not silently select the default cluster
+				return errors.New("--etcd.endpoints is empty")
+			}
+			return nil
+		}})
 	flag("etcd.discover", "Also connect to the other members in the member list. "+
 		"(default: on, except for etcd_exporter serve, where it is off)").
 		Default(strconv.FormatBool(c.Discover)).BoolVar(&c.Discover)
@@ -42,21 +47,3 @@ func AddEtcdFlags(flag func(name, help string) *kingpin.FlagClause, c *config.Cl
 	flag("etcd.probe-key", "Key that health checks read. It does not have to exist, and its value is never fetched.").
 		Default("health").StringVar(&c.ProbeKey)
 }
-
-// endpointList is a kingpin.Value that collects comma-separated endpoints.
-type endpointList []string
-
-func (l *endpointList) Set(text string) error {
-	*l = config.AppendEndpoints(*l, text)
-
-	// Reject an empty value so that an unset shell variable cannot silently select the default cluster.
-	if len(*l) == 0 {
-		return errors.New("--etcd.endpoints is empty")
-	}
-	return nil
-}
-
-func (l *endpointList) String() string { return strings.Join(*l, ",") }
-
-// IsCumulative makes the flag repeatable.
-func (*endpointList) IsCumulative() bool { return true }

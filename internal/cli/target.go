@@ -4,6 +4,7 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -14,24 +15,22 @@ import (
 // maxListedClusters is the maximum number of cluster names in an error message.
 const maxListedClusters = 10
 
-// Target selects the cluster for the status, top, and report commands.
+// Target selects the cluster for a command that runs once, such as status or plan.
 type Target struct {
 	ConfigFile string
 	Name       string         // value of --cluster, if any
 	Flags      config.Cluster // cluster settings from flags, used if ConfigFile is empty
 	Args       []string       // the --etcd.* flags that the user set, which suggested commands repeat
-	Getenv     func(string) string
 }
 
-// Find returns the selected clusters and a description of where their endpoints came from. It returns an
+// Find returns a configuration with only the selected clusters, and where their endpoints came from. It returns an
 // error if no cluster matches, a matching cluster is invalid, or the number of matches exceeds limit.
-func (t Target) Find(limit int) (found []config.Cluster, source string, err error) {
-	var cfg *config.Config
+func (t Target) Find(limit int) (cfg *config.Config, source string, err error) {
 	if t.ConfigFile != "" {
 		source = t.ConfigFile
 		cfg, err = config.NewLoader(t.ConfigFile).Load()
 	} else {
-		cfg, source, err = config.Find(t.Flags, t.Getenv)
+		cfg, source, err = config.Find(t.Flags, os.Getenv)
 	}
 	if err != nil {
 		return nil, "", err
@@ -50,31 +49,27 @@ func (t Target) Find(limit int) (found []config.Cluster, source string, err erro
 	var names []string
 	for _, c := range cfg.Clusters {
 		names = append(names, c.Name)
-		if t.Name == "" || t.Name == c.Name {
-			found = append(found, c)
-		}
 	}
-
 	configured := display.List(names, maxListedClusters)
+
+	cfg.Clusters = slices.DeleteFunc(cfg.Clusters, func(c config.Cluster) bool { return t.Name != "" && t.Name != c.Name })
 	switch {
-	case len(names) == 0:
-		return nil, "", fmt.Errorf("%s lists no clusters", source)
-	case len(found) == 0:
+	case len(cfg.Clusters) == 0:
 		return nil, "", fmt.Errorf("unknown cluster %q; the configured clusters are %s", t.Name, configured)
-	case len(found) > limit:
+	case len(cfg.Clusters) > limit:
 		return nil, "", fmt.Errorf("several clusters are configured (%s): choose one with --cluster", configured)
 	}
-	return found, source, nil
+	return cfg, source, nil
 }
 
 // Command returns a shell command that consists of words and the flags that make it act on cluster c, whose
 // endpoints came from source, and not on some other cluster.
 func (t Target) Command(c config.Cluster, source string, words ...string) string {
-	return display.Command(slices.Concat(t.sudoPrefix(), words, t.clusterFlags(c, source))...)
+	return display.Command(slices.Concat(Sudo(), words, t.ClusterFlags(c, source))...)
 }
 
-// clusterFlags returns the flags that select cluster c, whose endpoints came from source.
-func (t Target) clusterFlags(c config.Cluster, source string) []string {
+// ClusterFlags returns the flags that select cluster c, whose endpoints came from source.
+func (t Target) ClusterFlags(c config.Cluster, source string) []string {
 	switch {
 	case t.ConfigFile != "":
 		return []string{"--config.file=" + t.ConfigFile, "--cluster=" + c.Name}
@@ -85,9 +80,9 @@ func (t Target) clusterFlags(c config.Cluster, source string) []string {
 	}
 }
 
-// sudoPrefix returns the sudo invocation for a suggested command, or nil if this process was not run with sudo.
-func (t Target) sudoPrefix() []string {
-	isSet := func(variable string) bool { return t.Getenv(variable) != "" }
+// Sudo returns the sudo invocation for a suggested command, or nil if this process was not run with sudo.
+func Sudo() []string {
+	isSet := func(variable string) bool { return os.Getenv(variable) != "" }
 	if !isSet("SUDO_USER") {
 		return nil
 	}

@@ -21,6 +21,12 @@ func (v Value) Set(text string) error { return v(text) }
 // String returns an empty string because a Value does not store what it has parsed.
 func (Value) String() string { return "" }
 
+// Repeatable is a Value for a flag that can be given several times.
+type Repeatable struct{ Value }
+
+// IsCumulative tells kingpin that the flag can be repeated.
+func (Repeatable) IsCumulative() bool { return true }
+
 // Duration returns a Value that parses a duration, such as 30s, and stores it in target.
 func Duration(flag string, target *time.Duration) Value {
 	return func(text string) error {

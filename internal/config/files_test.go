@@ -267,23 +267,3 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 		t.Errorf("got %+v after the password file was created, want both clusters to be valid", c)
 	}
 }
-
-// TestSelect checks which cluster a manual run gets, and that another cluster's error does not matter.
-func TestSelect(t *testing.T) {
-	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{
-		"etcdops.yml": "cluster_files: [c/*]",
-		"c/a":         clusterText("a", 1, ""),
-		"c/broken":    "a: [",
-	})
-	c, err := NewLoader(filepath.Join(dir, "etcdops.yml")).Load()
-	must(t, err)
-
-	if cluster, err := c.Select("a"); err != nil || cluster.Name != "a" {
-		t.Errorf("got cluster %q, %v", cluster.Name, err)
-	}
-	for name, want := range map[string]string{"": "choose one with --cluster", "broken": "invalid YAML", "b": "no cluster"} {
-		_, err := c.Select(name)
-		checkError(t, err, want)
-	}
-}

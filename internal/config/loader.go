@@ -44,25 +44,6 @@ func (c *Config) Err() error {
 	return errors.Join(errs...)
 }
 
-// Select returns the named cluster or, if name is empty, the only one. Errors in other clusters do not matter.
-func (c *Config) Select(name string) (Cluster, error) {
-	for _, f := range c.FailedClusters {
-		isOnlyCluster := name == "" && len(c.Clusters)+len(c.FailedClusters) == 1
-		if f.Name == name || isOnlyCluster {
-			return Cluster{}, fmt.Errorf("the configuration of cluster %s is invalid: %w", f.Name, f.Err)
-		}
-	}
-
-	i := slices.IndexFunc(c.Clusters, func(cluster Cluster) bool { return name == "" || cluster.Name == name })
-	switch {
-	case name == "" && len(c.Clusters)+len(c.FailedClusters) > 1:
-		return Cluster{}, errors.New("several clusters are configured: choose one with --cluster")
-	case i < 0:
-		return Cluster{}, fmt.Errorf("there is no cluster %q", name)
-	}
-	return c.Clusters[i], nil
-}
-
 // Loader reads a configuration file and its cluster files. If a cluster becomes invalid, the cluster keeps its last
 // valid settings. A Loader is not safe for concurrent use.
 type Loader struct {

@@ -41,7 +41,7 @@ func Print(ctx context.Context, o Options, output string, out io.Writer) (Level,
 		return Unknown, err
 	}
 
-	r, err := inspect(ctx, o, found[0], source)
+	r, err := inspect(ctx, o, found.Clusters[0], source)
 	if err != nil {
 		return Unknown, err
 	}
@@ -50,7 +50,7 @@ func Print(ctx context.Context, o Options, output string, out io.Writer) (Level,
 		// With a configuration file, a snapshot needs a writable store, which the file may not define.
 		mayFail := p.action == config.ActionSnapshot && o.Target.ConfigFile != ""
 		if p.action != "" && !mayFail {
-			r.Problems[i].Command = o.Target.Command(found[0], source, "etcd_remediator", "run", p.action)
+			r.Problems[i].Command = o.Target.Command(found.Clusters[0], source, "etcd_remediator", "run", p.action)
 		}
 	}
 

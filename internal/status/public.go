@@ -66,11 +66,11 @@ func PrintPublic(ctx context.Context, o Options, out io.Writer) error {
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 		Contains: reportContains,
 		LeftOut:  reportLeavesOut,
-		Clusters: make([]publicReport, len(found)),
+		Clusters: make([]publicReport, len(found.Clusters)),
 	}
 
 	group, ctx := errgroup.WithContext(ctx)
-	for i, cfg := range found {
+	for i, cfg := range found.Clusters {
 		group.Go(func() error {
 			r, err := inspect(ctx, o, cfg, source)
 			if err != nil {

@@ -43,7 +43,7 @@ func Run(ctx context.Context, target cli.Target, opts Options, out, stderr io.Wr
 		return err
 	}
 
-	cfg := found[0]
+	cfg := found.Clusters[0]
 	fmt.Fprintf(stderr, "Using cluster %s at %s (from %s)\n", cfg.Name, strings.Join(cfg.Endpoints, ", "), source)
 	cluster := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // errors are returned instead of logged
 	defer cluster.Close()

@@ -11,7 +11,6 @@ import (
 	"io"
 	"maps"
 	"math"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -44,7 +43,7 @@ func TestAPIServerWriters(t *testing.T) {
 		written[manager] = a.startWriter(t, manager, fmt.Sprintf("map-%d", i), rate)
 	}
 
-	target := cli.Target{Flags: config.Default[config.Cluster](), Getenv: os.Getenv}
+	target := cli.Target{Flags: config.Default[config.Cluster]()}
 	target.Flags.Endpoints = w.lab.Endpoints()
 	target.Flags.TLS = config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()}
 	options := top.Options{Prefix: "/registry/configmaps/shop/", Duration: 3 * time.Second, Rows: 10, Output: "json"}
