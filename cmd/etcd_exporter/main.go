@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcdops/etcdops/internal/server"
+	"github.com/etcdops/etcdops/internal/status"
 )
 
 func main() {
@@ -45,18 +46,24 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case flags.command == verifyCommand:
 		return flags.verifySnapshots(ctx, stdout, stderr)
 	case flags.command == installationCommand:
-		return flags.checkInstallation(ctx, stdout, stderr)
+		err = flags.checkInstallation(ctx, stdout)
 	case flags.checkConfig:
 		return checkConfig(options, stdout, stderr)
 	case flags.command == statusCommand:
 		return flags.showStatus(ctx, stdout, stderr)
 	case flags.command == topCommand:
-		return flags.showTop(ctx, stdout, stderr)
+		err = flags.showTop(ctx, stdout, stderr)
 	case flags.command == reportCommand:
-		return flags.printReport(ctx, stdout, stderr)
+		err = status.PrintPublic(ctx, flags.statusOptions(), stdout)
 	default:
 		return serve(ctx, options)
 	}
+
+	if err != nil {
+		printError(stderr, err)
+		return 1
+	}
+	return 0
 }
 
 // serve runs the exporter until ctx is done. SIGHUP reloads the configuration.
