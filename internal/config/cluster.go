@@ -518,7 +518,7 @@ func parseURL(raw string) (*url.URL, error) {
 		return nil, errors.New("a URL must not have a username or password")
 	}
 
-	if u.Port() != "" && !isValidPort(u.Port()) {
+	if port, err := strconv.ParseUint(u.Port(), 10, 16); u.Port() != "" && (err != nil || port == 0) {
 		return nil, errors.New("invalid port: use a number from 1 to 65535")
 	}
 
@@ -532,11 +532,6 @@ func parseURL(raw string) (*url.URL, error) {
 	return u, nil
 }
 
-// isValidPort reports whether text is a TCP port that a client can connect to.
-func isValidPort(text string) bool {
-	port, err := strconv.ParseUint(text, 10, 16)
-	return err == nil && port != 0
-}
 
 // isPlainHTTPURL reports whether u is an HTTP or HTTPS URL that has a host but no query or fragment.
 func isPlainHTTPURL(u *url.URL) bool {

@@ -22,7 +22,7 @@ var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
 
 // checkLabels reports an error for each invalid target label and returns the valid labels.
 func checkLabels(at location, labels map[string]string) map[string]string {
-	var valid map[string]string
+	valid := map[string]string{}
 	for name, value := range labels {
 		switch {
 		case !validLabel.MatchString(name):
@@ -32,9 +32,6 @@ func checkLabels(at location, labels map[string]string) map[string]string {
 		case slices.Contains(strings.Fields(usedLabels), name):
 			at.errorf("the %s label is used by metrics or alerts: choose another name, such as tenant_%s", name, name)
 		default:
-			if valid == nil {
-				valid = map[string]string{}
-			}
 			valid[name] = value
 		}
 	}
