@@ -532,7 +532,6 @@ func parseURL(raw string) (*url.URL, error) {
 	return u, nil
 }
 
-
 // isPlainHTTPURL reports whether u is an HTTP or HTTPS URL that has a host but no query or fragment.
 func isPlainHTTPURL(u *url.URL) bool {
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
