@@ -234,7 +234,7 @@ func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
 // verifySnapshot checks that a file is a valid snapshot and includes the member's observed revision. It records the
 // file's contents in the step.
 func verifySnapshot(ctx context.Context, step *Step, file string, m etcd.MemberState) error {
-	verification, err := backup.VerifyFile(ctx, file, "", nil)
+	verification, err := backup.VerifyFile(ctx, file)
 	switch {
 	case err != nil:
 		return err

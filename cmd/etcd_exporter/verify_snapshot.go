@@ -5,9 +5,6 @@ package main
 import (
 	"context"
 	"io"
-	"os"
-
-	"golang.org/x/term"
 
 	"github.com/etcdops/etcdops/internal/verifysnapshot"
 )
@@ -23,12 +20,7 @@ func (f *flags) addVerifyCommand() {
 }
 
 func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) int {
-	var progress io.Writer
-	if file, ok := stderr.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
-		progress = stderr
-	}
-
-	valid, err := verifysnapshot.Run(ctx, f.files, f.output, f.contents, stdout, progress)
+	valid, err := verifysnapshot.Run(ctx, f.files, f.output, f.contents, stdout)
 	if err != nil {
 		printError(stderr, err)
 	}

@@ -275,7 +275,7 @@ func TestCopiedDatabaseFile(t *testing.T) {
 	for _, content := range [][]byte{database, gzipped(database)} {
 		must(t, os.WriteFile(path, content, 0o600))
 
-		v, err := VerifyFile(t.Context(), path, t.TempDir(), nil)
+		v, err := VerifyFile(t.Context(), path)
 		must(t, err)
 		if v.Valid() || v.Problem.Reason != ReasonNoChecksum {
 			t.Errorf("got %+v, want a missing checksum", v)
@@ -670,15 +670,16 @@ func TestChangedWhileRead(t *testing.T) {
 		past := time.Now().Add(-time.Hour)
 		must(t, os.WriteFile(path, good, 0o600), os.Chtimes(path, past, past))
 
-		changed := false
-		v, err := VerifyFile(t.Context(), path, "", func(read int64) {
-			if read == int64(len(good)) && !changed {
-				changed = true
-				must(t, change(path))
-			}
-		})
+		info, err := os.Stat(path)
+		must(t, err)
+		s, err := New(Config{}, nil)
+		must(t, err)
 
-		if !errors.Is(err, errChanged) || !changed {
+		// Change the file after the first read.
+		changeOnce := sync.OnceFunc(func() { must(t, change(path)) })
+		v, err := s.verifyFile(t.Context(), newFile(path, "", path, info), changeOnce)
+
+		if !errors.Is(err, errChanged) {
 			t.Errorf("%s: got %+v, %v; want errChanged", name, v, err)
 		}
 	}
@@ -690,9 +691,10 @@ func TestMemory(t *testing.T) {
 	padding := bytes.Repeat(gzipped(make([]byte, 1<<20)), 300) // concatenated gzip streams are read as one
 	must(t, os.WriteFile(path, slices.Concat(gzipped(etcdSnapshot(t)), padding), 0o600))
 
+	t.Setenv("TMPDIR", "/nowhere")
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	v, err := VerifyFile(t.Context(), path, "/nowhere", nil)
+	v, err := VerifyFile(t.Context(), path)
 	runtime.ReadMemStats(&after)
 
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || v.Size < 300<<20 || used > 8<<20 {

@@ -253,7 +253,7 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 
 // sniff reports whether a file begins with a snapshot header. An error means that the file could not be read.
 func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error) {
-	r, err := s.open(ctx, f, func(int64) { progress() })
+	r, err := s.open(ctx, f, progress)
 	if _, isProblem := errors.AsType[*Problem](err); isProblem {
 		return false, nil
 	}

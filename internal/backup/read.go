@@ -44,8 +44,7 @@ type source struct {
 	file       io.Reader
 	limiter    *rate.Limiter
 	stallTimer *time.Timer
-	progress   func(read int64)
-	bytesRead  int64
+	progress   func()
 	err        error // error from the store, as opposed to damaged content
 }
 
@@ -63,8 +62,7 @@ func (s *source) Read(p []byte) (int, error) {
 	n, err := s.file.Read(p)
 	s.stallTimer.Stop()
 
-	s.bytesRead += int64(n)
-	s.progress(s.bytesRead)
+	s.progress()
 	if s.limiter != nil && err == nil {
 		err = s.limiter.WaitN(s.ctx, n)
 	}
@@ -81,10 +79,10 @@ func (s *source) Read(p []byte) (int, error) {
 // Open returns a reader for the snapshot in a file. If the error is a *Problem, the file is at fault.
 // Any other error comes from the store.
 func (s *Store) Open(ctx context.Context, f File) (*Reader, error) {
-	return s.open(ctx, f, func(int64) {})
+	return s.open(ctx, f, func() {})
 }
 
-func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*Reader, error) {
+func (s *Store) open(ctx context.Context, f File, progress func()) (*Reader, error) {
 	ctx, stallTimer, cancel := withStallTimeout(ctx)
 	r := &Reader{remaining: maxSize, cleanups: []func(){cancel}}
 
@@ -125,7 +123,7 @@ func withStallTimeout(ctx context.Context) (context.Context, *time.Timer, contex
 // Read implements io.Reader. It returns a *Problem if the content cannot be unpacked or exceeds maxSize.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.content.Read(p)
-	r.source.progress(r.source.bytesRead) // a few stored bytes can take a long time to decompress
+	r.source.progress() // a few stored bytes can take a long time to decompress
 
 	r.remaining -= int64(n)
 	if r.remaining < 0 {

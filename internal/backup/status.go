@@ -203,7 +203,7 @@ func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err er
 	defer func() { slot.Load().Release() }()
 
 	// keepSlot is called as the read progresses. It extends the slot, or waits for a new slot after a stall.
-	keepSlot := func(int64) {
+	keepSlot := func() {
 		if slot.Load().Extend(maxReadStall) {
 			return
 		}

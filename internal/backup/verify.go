@@ -72,10 +72,9 @@ func (v *Verification) Warnings(quota int64) []Problem {
 	return warnings
 }
 
-// VerifyFile verifies a local file, following symlinks. A compressed file is unpacked in the scratch
-// directory, which defaults to $TMPDIR or /var/tmp. If progress is not nil, it is called repeatedly
-// with the number of bytes read so far. An error means that the file could not be read.
-func VerifyFile(ctx context.Context, path, scratch string, progress func(read int64)) (Verification, error) {
+// VerifyFile verifies a local file, following symlinks. A compressed file is unpacked in $TMPDIR or
+// /var/tmp. An error means that the file could not be read.
+func VerifyFile(ctx context.Context, path string) (Verification, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Verification{}, err
@@ -86,21 +85,19 @@ func VerifyFile(ctx context.Context, path, scratch string, progress func(read in
 		return Verification{Problem: f.Problem}, nil
 	}
 
-	s := &Store{Config: Config{ScratchDirectory: scratch}, verifySlot: make(chan struct{}, 1)}
-	return s.verifyFile(ctx, f, progress)
+	s := &Store{verifySlot: make(chan struct{}, 1)}
+	return s.verifyFile(ctx, f, func() {})
 }
 
 // verifyFile verifies a listed file. It returns an error if the store fails, or if the file appears
 // invalid but has changed since it was listed.
-func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verification, error) {
+func (s *Store) verifyFile(ctx context.Context, f File, progress func()) (Verification, error) {
 	// A context cannot interrupt a read from a local file, so stop waiting if the verification makes no progress.
 	ctx, stallTimer, cancel := withStallTimeout(ctx)
 	defer cancel()
-	noteProgress := func(read int64) {
+	noteProgress := func() {
 		stallTimer.Stop() // progress may wait for other stores
-		if progress != nil {
-			progress(read)
-		}
+		progress()
 		stallTimer.Reset(stallTimeout)
 	}
 
@@ -146,7 +143,7 @@ func (s *Store) checkUnchanged(ctx context.Context, f File) error {
 
 // verify fills in v and returns the first problem that it finds. It does not parse a database whose
 // checksum is wrong.
-func (s *Store) verify(ctx context.Context, f File, v *Verification, progress func(read int64)) error {
+func (s *Store) verify(ctx context.Context, f File, v *Verification, progress func()) error {
 	r, err := s.open(ctx, f, progress)
 	if err != nil {
 		return err
@@ -180,19 +177,19 @@ func (s *Store) verify(ctx context.Context, f File, v *Verification, progress fu
 		return cmp.Or[error](checksumErr, noScratch)
 	}
 
-	v.Contents, err = readContents(pageReader{file: file, source: r.source})
+	v.Contents, err = readContents(pageReader{file: file, progress: progress})
 	return cmp.Or(err, checksumErr)
 }
 
 // pageReader reads database pages after the source has been read to the end. It keeps calling the
 // progress function to show that the verification has not stalled.
 type pageReader struct {
-	file   io.ReaderAt
-	source *source
+	file     io.ReaderAt
+	progress func()
 }
 
 func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
-	p.source.progress(p.source.bytesRead)
+	p.progress()
 	return p.file.ReadAt(buffer, offset)
 }
 

@@ -323,7 +323,7 @@ func (d *Drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	}
 
 	d.beginStage("verify")
-	copied, err := backup.VerifyFile(ctx, path, "", nil)
+	copied, err := backup.VerifyFile(ctx, path)
 	if err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}

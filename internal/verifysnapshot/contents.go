@@ -52,7 +52,7 @@ func writeSnapshot(out io.Writer, r Result) error {
 		fmt.Fprintf(out, "Free pages take up %s, which defragmentation would reclaim\n", display.Size(r.FreeBytes))
 	}
 	for _, encryption := range slices.Sorted(maps.Keys(keyUsage.Secrets)) {
-		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keyUsage.Secrets[encryption]), sanitize(encryption))
+		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keyUsage.Secrets[encryption]), display.Printable(encryption))
 	}
 
 	return writeTables(out, keyUsage, display.Size[int64])
@@ -61,8 +61,8 @@ func writeSnapshot(out io.Writer, r Result) error {
 // writeDifference prints what changed between two snapshots.
 func writeDifference(out io.Writer, older, newer Result) error {
 	change := newer.contents.Usage.Sub(older.contents.Usage)
-	fmt.Fprintf(out, "\nFrom %s to %s: %s\n",
-		sanitize(filepath.Base(older.File)), sanitize(filepath.Base(newer.File)), sanitize(change.DescribeChange()))
+	summary := fmt.Sprintf("From %s to %s: %s", filepath.Base(older.File), filepath.Base(newer.File), change.DescribeChange())
+	fmt.Fprintf(out, "\n%s\n", display.Printable(summary))
 
 	for _, name := range changedBuckets(newer.Buckets, older.Buckets) {
 		before := older.Buckets[name]
@@ -86,7 +86,7 @@ func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) e
 		fmt.Fprintf(w, "\nSIZE\tOLD REVISIONS\tKEYS\t  %s\n", strings.ToUpper(t.By))
 		for _, r := range t.Rows {
 			fmt.Fprintf(w, "%s\t%s\t%s\t  %s\n",
-				formatSize(r.Bytes), formatSize(r.OldBytes), humanize.Comma(r.Keys), sanitize(r.Name))
+				formatSize(r.Bytes), formatSize(r.OldBytes), humanize.Comma(r.Keys), display.Printable(r.Name))
 		}
 	}
 	return w.Flush()
@@ -113,8 +113,5 @@ func describeEntries(bucket string) string {
 	case "members_removed":
 		return "removed members"
 	}
-	return "entries in the " + sanitize(bucket) + " bucket"
+	return "entries in the " + display.Printable(bucket) + " bucket"
 }
-
-// sanitize makes a name from a snapshot safe to print.
-func sanitize(text string) string { return display.Sanitize(text, maxNameLength) }

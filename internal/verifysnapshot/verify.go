@@ -11,11 +11,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"text/tabwriter"
-	"time"
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/display"
@@ -24,19 +22,6 @@ import (
 
 // maxRows is the maximum number of rows per table.
 const maxRows = 10
-
-// The text output truncates anything that exceeds these lengths.
-const (
-	maxTextLength         = 300 // paths and errors
-	maxNameLength         = 200 // names from a snapshot
-	maxProgressNameLength = 60  // the file name in the progress line
-)
-
-// progressInterval is the minimum time between updates to the progress line.
-const progressInterval = 100 * time.Millisecond
-
-// eraseLine moves a terminal's cursor to the start of the line and clears the line.
-const eraseLine = "\r\x1b[K"
 
 // Result is what --output=json prints for each file.
 type Result struct {
@@ -74,7 +59,7 @@ type Warning struct {
 
 // verdict returns the text for the VERDICT column.
 func (r Result) verdict() string {
-	details := r.Reason + ": " + display.Sanitize(r.Problem, maxTextLength)
+	details := r.Reason + ": " + display.Printable(r.Problem)
 
 	switch {
 	case r.Valid:
@@ -87,9 +72,8 @@ func (r Result) verdict() string {
 }
 
 // Run verifies the files, prints the results as text or JSON, and reports whether all files are valid. If
-// contents is set, the text output also shows what takes up space. If terminal is not nil, Run writes a
-// progress line to it.
-func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (bool, error) {
+// contents is set, the text output also shows what takes up space.
+func Run(ctx context.Context, files []string, output string, contents bool, out io.Writer) (bool, error) {
 	if contents && len(files) > 2 {
 		return false, errors.New("--contents takes one snapshot, or two to compare")
 	}
@@ -97,7 +81,7 @@ func Run(ctx context.Context, files []string, output string, contents bool, out,
 	valid := true
 	var results []Result
 	for _, name := range files {
-		r := verify(ctx, name, terminal)
+		r := verify(ctx, name)
 		if ctx.Err() != nil {
 			return false, fmt.Errorf("interrupted while reading %s", name)
 		}
@@ -133,7 +117,7 @@ func writeResults(out io.Writer, results []Result) error {
 
 		size := display.Size(max(r.SnapshotBytes, r.SizeBytes)) // SnapshotBytes is 0 if unknown
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n",
-			display.Sanitize(r.File, maxTextLength), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
+			display.Printable(r.File), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -141,30 +125,19 @@ func writeResults(out io.Writer, results []Result) error {
 
 	for _, r := range results {
 		for _, warning := range r.Warnings {
-			fmt.Fprintf(out, "Warning: %s: %s\n", display.Sanitize(r.File, maxTextLength), warning.Problem)
+			fmt.Fprintf(out, "Warning: %s: %s\n", display.Printable(r.File), warning.Problem)
 		}
 	}
 	return nil
 }
 
-// verify verifies one file. If terminal is not nil, verify writes a progress line to it.
-func verify(ctx context.Context, name string, terminal io.Writer) Result {
-	var size int64 // stays 0 if Stat fails; VerifyFile reports the error
-	if info, err := os.Stat(name); err == nil {
-		size = info.Size()
-	}
+// verify verifies one file.
+func verify(ctx context.Context, name string) Result {
+	v, err := backup.VerifyFile(ctx, name)
 
-	v, err := backup.VerifyFile(ctx, name, "", progressPrinter(terminal, name, size))
-	if terminal != nil {
-		fmt.Fprint(terminal, eraseLine)
-	}
-
-	r := Result{
-		File:          name,
-		Valid:         err == nil && v.Valid(),
-		SizeBytes:     size,
-		SnapshotBytes: v.Size,
-		Compression:   v.Compression,
+	r := Result{File: name, Valid: err == nil && v.Valid(), SnapshotBytes: v.Size, Compression: v.Compression}
+	if info, err := os.Stat(name); err == nil { // otherwise, VerifyFile has failed too
+		r.SizeBytes = info.Size()
 	}
 	if v.SHA256 != [32]byte{} {
 		r.SHA256 = fmt.Sprintf("%x", v.SHA256)
@@ -191,23 +164,6 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		r.Unknown = true
 	}
 	return r
-}
-
-// progressPrinter returns a callback that shows how much of a file has been read. The callback does nothing
-// if terminal is nil.
-func progressPrinter(terminal io.Writer, name string, size int64) func(read int64) {
-	shortName := display.Sanitize(filepath.Base(name), maxProgressNameLength)
-
-	var lastUpdate time.Time
-	return func(read int64) {
-		if terminal == nil || time.Since(lastUpdate) <= progressInterval {
-			return
-		}
-		lastUpdate = time.Now()
-
-		percent := 100 * read / max(size, read, 1) // the size may be unknown or out of date
-		fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, shortName)
-	}
 }
 
 func (r *Result) setProblem(p *backup.Problem) {
