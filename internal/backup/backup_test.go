@@ -982,8 +982,8 @@ func TestGCS(t *testing.T) {
 		t.Errorf("got files %+v, %v", files, err)
 	}
 
-	if size, version, err := b.stat(t.Context(), "a b.db"); err != nil || size != 5 || version != files[0].version {
-		t.Errorf("got size %d, version %s, %v", size, version, err)
+	if size, err := b.size(t.Context(), "a b.db"); err != nil || size != 5 {
+		t.Errorf("got size %d, %v", size, err)
 	}
 
 	content, err := b.get(t.Context(), "a b.db")

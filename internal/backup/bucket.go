@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/thanos-io/objstore"
 	"github.com/thanos-io/objstore/providers/azure"
@@ -23,12 +22,13 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/disk"
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 // component identifies this project in the User-Agent header.
 const component = "etcdops"
 
-// maxErrorLength is the maximum length, in bytes, of a client library error. Longer errors are truncated.
+// maxErrorLength is the maximum length of a client library error. Longer errors are truncated.
 const maxErrorLength = 400
 
 // bucket gives access to the objects under a prefix in an object store.
@@ -56,39 +56,40 @@ func newBucket(o config.ObjStore) (*bucket, error) {
 		b.Prefix += "/"
 	}
 
-	if err := b.configure(); err != nil {
-		return nil, err
-	}
-	return b, nil
+	_, err := b.open()
+	return b, err
 }
 
 func (b *bucket) String() string {
 	return fmt.Sprintf("object store %s (prefix %q)", cmp.Or(b.ConfigFile, strings.ToUpper(b.Type)), b.Prefix)
 }
 
-// configure creates the client, or replaces it if the file's provider settings have changed.
-func (b *bucket) configure() error {
+// open returns the client. It creates a new one if the file's provider settings have changed.
+func (b *bucket) open() (bucketReader, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
 	provider := b.Type
 	settings := []byte(b.Config)
 	if b.ConfigFile != "" {
 		var err error
 		if provider, settings, err = b.loadConfigFile(); err != nil {
-			return fmt.Errorf("config_file: %w", err)
+			return nil, fmt.Errorf("config_file: %w", err)
 		}
 	}
 
 	if b.reader != nil && bytes.Equal(settings, b.settings) {
-		return nil
+		return b.reader, nil
 	}
 
 	reader, err := newBucketReader(provider, settings)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	b.reader = reader
 	b.settings = settings
-	return nil
+	return reader, nil
 }
 
 // loadConfigFile reads an object store configuration in the Thanos format. It adopts the file's
@@ -152,23 +153,12 @@ func newAzure(settings []byte) (*azure.Bucket, error) {
 	return azure.NewBucketWithConfig(nopLogger{}, cfg, component, nil)
 }
 
-// open returns a client for the current configuration.
-func (b *bucket) open() (bucketReader, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-
-	if err := b.configure(); err != nil {
-		return nil, err
-	}
-	return b.reader, nil
-}
-
 // list returns the objects under the prefix, except for those in ignored directories. It calls progress
 // once per object.
 func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 	reader, err := b.open()
 	if err != nil {
-		return nil, redact(err)
+		return nil, err
 	}
 
 	var files []File
@@ -186,48 +176,32 @@ func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 		}
 
 		modified, _ := o.LastModified()
-		files = append(files, File{Name: name, Size: -1, Modified: modified, version: objectVersion(modified)})
+		files = append(files, File{Name: name, Size: -1, Modified: modified, version: fmt.Sprint(modified.Unix())})
 		return ctx.Err()
 	}, objstore.WithUpdatedAt(), objstore.WithRecursiveIter())
-	if err != nil {
-		return nil, redact(err)
-	}
-
-	return files, nil
+	return files, redact(err)
 }
-
-// objectVersion returns the File.version of an object. It omits fractions of a second because some
-// stores include them in listings but not in a single object's attributes.
-func objectVersion(modified time.Time) string { return fmt.Sprint(modified.Unix()) }
 
 // get starts downloading an object.
 func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
 	reader, err := b.open()
 	if err != nil {
-		return nil, redact(err)
+		return nil, err
 	}
 
 	r, err := reader.Get(ctx, b.Prefix+name)
-	if err != nil {
-		return nil, redact(err)
-	}
-
-	return r, nil
+	return r, redact(err)
 }
 
-// stat returns the size in bytes and the version of an object.
-func (b *bucket) stat(ctx context.Context, name string) (size int64, version string, err error) {
+// size returns the size of an object in bytes.
+func (b *bucket) size(ctx context.Context, name string) (int64, error) {
 	reader, err := b.open()
 	if err != nil {
-		return 0, "", redact(err)
+		return 0, err
 	}
 
 	attributes, err := reader.Attributes(ctx, b.Prefix+name)
-	if err != nil {
-		return 0, "", redact(err)
-	}
-
-	return attributes.Size, objectVersion(attributes.LastModified), nil
+	return attributes.Size, redact(err)
 }
 
 // decodeStrict decodes YAML and rejects unknown fields.
@@ -242,21 +216,16 @@ func decodeStrict(data []byte, into any) error {
 // name), and the query strings of signed URLs.
 var secretPattern = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\"]+")
 
-// redact returns a client library error as a single line without secrets.
+// redact returns a client library error as a single line without secrets, or nil if err is nil. The result
+// does not wrap err, which would expose the secrets.
 func redact(err error) error {
-	redacted := secretPattern.ReplaceAllString(err.Error(), "$1") // keep only the name of an unknown field
-	oneLine := strings.Join(strings.Fields(redacted), " ")
-	truncated := oneLine[:min(len(oneLine), maxErrorLength)]
-	text := strings.ToValidUTF8(truncated, "") // truncation may have split a character
-
-	// Wrapping err would expose its secrets, so only context errors are preserved for errors.Is.
-	for _, contextErr := range []error{context.Canceled, context.DeadlineExceeded} {
-		if errors.Is(err, contextErr) {
-			return fmt.Errorf("%w: %s", contextErr, text)
-		}
+	if err == nil {
+		return nil
 	}
 
-	return errors.New(text)
+	redacted := secretPattern.ReplaceAllString(err.Error(), "$1") // keep only the name of an unknown field
+	oneLine := strings.Join(strings.Fields(redacted), " ")
+	return errors.New(display.Sanitize(oneLine, maxErrorLength))
 }
 
 // nopLogger discards the log output of the objstore clients.

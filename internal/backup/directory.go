@@ -166,8 +166,6 @@ func unreadableFile(name string, err error) File {
 // fileVersion returns the File.version of a local file.
 func fileVersion(info fs.FileInfo) string { return fmt.Sprint(info.Size(), info.ModTime().UnixNano()) }
 
-func (f File) localPath() string { return filepath.Join(f.root, f.path) }
-
 // openLocal opens a listed file. Even if the file has been replaced since the listing, openLocal
 // neither blocks on a FIFO nor follows a symlink out of the store.
 func openLocal(f File) (*os.File, error) {

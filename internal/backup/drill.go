@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/disk"
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 // DrillResult is the result of a restore drill, which etcd_restore_drill writes to a file.
@@ -52,11 +53,6 @@ func ReadDrillResult(name string) (DrillResult, error) {
 
 // WriteDrillResult atomically replaces a drill result file.
 func WriteDrillResult(name string, d DrillResult) error {
-	text, err := json.MarshalIndent(d, "", "  ")
-	if err != nil {
-		return err
-	}
-
 	file, err := os.CreateTemp(filepath.Dir(name), ".drill-*")
 	if err != nil {
 		return err
@@ -69,7 +65,7 @@ func WriteDrillResult(name string, d DrillResult) error {
 		return err
 	}
 
-	if _, err := file.Write(append(text, '\n')); err != nil {
+	if err := display.JSON(file, d); err != nil {
 		return err
 	}
 	if err := file.Sync(); err != nil {

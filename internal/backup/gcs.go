@@ -131,7 +131,7 @@ func (g *gcs) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return response.Body, nil
 }
 
-// Attributes returns the size and modification time of an object.
+// Attributes returns only the size of an object.
 func (g *gcs) Attributes(ctx context.Context, name string) (objstore.ObjectAttributes, error) {
 	objects, err := g.connect(ctx)
 	if err != nil {
@@ -142,7 +142,5 @@ func (g *gcs) Attributes(ctx context.Context, name string) (objstore.ObjectAttri
 	if err != nil {
 		return objstore.ObjectAttributes{}, err
 	}
-
-	updated, err := time.Parse(time.RFC3339, o.Updated)
-	return objstore.ObjectAttributes{Size: int64(o.Size), LastModified: updated}, err
+	return objstore.ObjectAttributes{Size: int64(o.Size)}, nil
 }

@@ -99,7 +99,7 @@ func (s *Store) addSizes(ctx context.Context, files []File) {
 			continue
 		}
 
-		size, _, err := s.bucket.stat(ctx, files[i].Name)
+		size, err := s.bucket.size(ctx, files[i].Name)
 		if err != nil {
 			return
 		}

@@ -212,13 +212,6 @@ func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err er
 		}
 	}
 
-	s.mu.Lock()
-	_, isStillListed := s.states[f.key()]
-	s.mu.Unlock()
-	if !isStillListed {
-		return false, nil
-	}
-
 	v, err := s.verifyFile(ctx, f, keepSlot)
 	if ctx.Err() != nil {
 		return false, ctx.Err()

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -112,33 +113,19 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func()) (Verifi
 			return v, err
 		case p.isLimitation():
 			v.SkipReason = p
-			return v, nil
+		case s.bucket == nil && f.hasChanged(): // objects are replaced atomically, so a download is consistent
+			return v, errChanged
+		default:
+			v.Problem = p
 		}
-
-		// The problem counts only if the file did not change during the read.
-		v.Problem = p
-		return v, s.checkUnchanged(ctx, f)
+		return v, nil
 	})
 }
 
-// checkUnchanged returns errChanged if a file has changed since it was listed.
-func (s *Store) checkUnchanged(ctx context.Context, f File) error {
-	if s.bucket == nil {
-		info, err := os.Stat(f.localPath())
-		if err != nil || fileVersion(info) != f.version {
-			return errChanged
-		}
-		return nil
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
-	defer cancel()
-
-	_, version, err := s.bucket.stat(ctx, f.Name)
-	if err == nil && version != f.version {
-		return errChanged
-	}
-	return err
+// hasChanged reports whether a local file has changed since it was listed.
+func (f File) hasChanged() bool {
+	info, err := os.Stat(filepath.Join(f.root, f.path))
+	return err != nil || fileVersion(info) != f.version
 }
 
 // verify fills in v and returns the first problem that it finds. It does not parse a database whose
