@@ -46,8 +46,8 @@ var (
 // runChild restores a snapshot in a child process whose working directory is dir. The child keeps dir locked
 // until it exits. runChild calls onStage at the start of each stage and returns after the child has exited. The
 // error is a failedError if the snapshot cannot be restored or the restore times out.
-func runChild(ctx context.Context, dir *workDir, r childRequest, onStage func(Stage)) (childResult, error) {
-	cmd, err := childCommand(ctx, dir, r)
+func runChild(ctx context.Context, dir *workDir, apiServer APIServer, onStage func(Stage)) (childResult, error) {
+	cmd, err := childCommand(ctx, dir, apiServer)
 	if err != nil {
 		return childResult{}, err
 	}
@@ -80,13 +80,13 @@ func runChild(ctx context.Context, dir *workDir, r childRequest, onStage func(St
 	return result, result.toError(ctx, err, stderr.String())
 }
 
-// childCommand returns the command that runs the current binary as the child.
-func childCommand(ctx context.Context, dir *workDir, r childRequest) (*exec.Cmd, error) {
+// childCommand returns the command that runs the current binary as the child, with apiServer as its argument.
+func childCommand(ctx context.Context, dir *workDir, apiServer APIServer) (*exec.Cmd, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	request, err := json.Marshal(r)
+	request, err := json.Marshal(apiServer)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -182,12 +181,11 @@ func (d *Drill) restoreAndCheck(ctx context.Context) (err error) {
 		return err
 	}
 
-	found, err := runChild(ctx, d.work, childRequest{Size: v.Size, APIServer: d.APIServer}, d.beginStage)
+	found, err := runChild(ctx, d.work, d.APIServer, d.beginStage)
 	if err != nil {
 		return err
 	}
 
-	d.warnAboutAlarms(found.Alarms)
 	d.result.Revision = found.Revision
 	d.result.Keys = found.Keys
 	d.result.Resources = found.Resources
@@ -200,21 +198,8 @@ func (d *Drill) restoreAndCheck(ctx context.Context) (err error) {
 	return d.compare(v.Contents, found)
 }
 
-// warnAboutAlarms logs the alarms in the snapshot. Alarms do not fail the drill because an operator can
-// disarm them just as the drill did.
-func (d *Drill) warnAboutAlarms(alarms []string) {
-	for _, alarm := range alarms {
-		d.log.Warn("the snapshot contains an alarm: after a restore, etcd rejects writes (and reads, for CORRUPT) "+
-			"until you run etcdctl alarm disarm", "alarm", alarm)
-	}
-
-	if slices.Contains(alarms, "CORRUPT") {
-		d.log.Warn("etcd had detected inconsistent data before the snapshot was taken, " +
-			"and the drill cannot tell whether the snapshot has the correct data")
-	}
-}
-
-// selectSnapshot verifies the store's snapshots and returns the newest valid snapshot.
+// selectSnapshot verifies the store's snapshots and returns the newest valid snapshot. The store logs its
+// alarms, which do not fail the drill because an operator can disarm them just as the drill does.
 func (d *Drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	if err := d.store.Refresh(ctx); err != nil {
 		return nil, err

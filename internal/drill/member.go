@@ -18,26 +18,17 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"go.etcd.io/etcd/server/v3/storage/backend"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 )
 
 // childName is the child's argv[0]. Marking the child this way cannot clash with a user's arguments and
 // makes the child easy to recognize in ps.
 const childName = "etcdops-restored-member"
-
-// childRequest tells the child what to do. It is passed as a JSON command-line argument.
-type childRequest struct {
-	// Size is the size of the snapshot in bytes.
-	Size int64
-	// APIServer configures the kube-apiserver to start.
-	APIServer APIServer
-}
 
 // childResult describes what the child has found in the restored member so far. The child writes the result to
 // stdout as JSON at the start of each stage and again when it finishes.
@@ -48,8 +39,6 @@ type childResult struct {
 	Revision int64
 	// Keys is the number of keys that were read at Revision.
 	Keys int64
-	// Alarms lists the types of the alarms in the snapshot. The child disarms them in the restored data.
-	Alarms []string
 
 	// Resources is the number of resources that kube-apiserver listed successfully.
 	Resources int
@@ -93,14 +82,14 @@ func RunIfChild(ctx context.Context) (child bool) {
 		_ = syscall.Kill(0, syscall.SIGKILL)
 	}()
 
-	var r childRequest
-	if err := json.Unmarshal([]byte(os.Args[1]), &r); err != nil {
+	var apiServer APIServer
+	if err := json.Unmarshal([]byte(os.Args[1]), &apiServer); err != nil {
 		fmt.Fprintln(os.Stderr, "fatal error: read the request:", err)
 		return true
 	}
 
 	m := &member{keyCounts: map[string]int64{}, isCustom: map[string]bool{}}
-	if err := m.runStages(ctx, r); err != nil {
+	if err := m.runStages(ctx, apiServer); err != nil {
 		m.result.Failure = oneLine(err.Error())
 		diskFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 		m.result.SystemFailure = diskFull || errors.Is(err, errKilled)
@@ -125,15 +114,8 @@ const (
 	socket     = "client.sock"
 )
 
-const (
-	// The member's quota is quotaFactor times the snapshot's size, but at least minQuota bytes. Both
-	// values are generous so that the member never raises NOSPACE.
-	minQuota    = 8 << 30
-	quotaFactor = 4
-
-	// keysPerPage keeps a page under about 150 MiB, given etcd's default limit of 1.5 MiB per value.
-	keysPerPage = 100
-)
+// keysPerPage keeps a page under about 150 MiB, given etcd's default limit of 1.5 MiB per value.
+const keysPerPage = 100
 
 // member is the restored etcd member, as seen from the child process.
 type member struct {
@@ -145,7 +127,7 @@ type member struct {
 }
 
 // runStages runs all stages in order. Nothing else may use the current directory while it runs.
-func (m *member) runStages(ctx context.Context, r childRequest) error {
+func (m *member) runStages(ctx context.Context, apiServer APIServer) error {
 	log := quietLogger(os.Stderr)
 
 	m.beginStage(stageRestore)
@@ -154,29 +136,24 @@ func (m *member) runStages(ctx context.Context, r childRequest) error {
 	}
 
 	m.beginStage(stageStart)
-	etcd, err := startEtcd(log, r)
+	etcd, err := startEtcd(log)
 	if err != nil {
 		return err
 	}
 	defer etcd.Close()
 
-	m.client, err = clientv3.New(clientv3.Config{
-		Context:     ctx,
-		Endpoints:   []string{"unix:" + socket},
-		Logger:      zap.NewNop(),
-		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())},
-	})
-	if err != nil {
-		return err
-	}
+	m.client = v3client.New(etcd.Server)
 	defer m.client.Close()
 
 	// This is still the restored revision. Only expiring leases could have written anything so far, and no
 	// lease expires within two seconds of the member becoming the leader.
 	m.kv = etcd.Server.KV()
 	m.result.Revision = m.kv.Rev()
-	if err := m.disarm(ctx); err != nil {
-		return err
+
+	// While an alarm from the snapshot is active, etcd refuses writes and, in the case of CORRUPT, reads as well.
+	allAlarms := &clientv3.AlarmMember{}
+	if _, err := m.client.AlarmDisarm(ctx, allAlarms); err != nil {
+		return fmt.Errorf("disarm the restored alarms: %w", err)
 	}
 
 	m.beginStage(stageRead)
@@ -185,26 +162,10 @@ func (m *member) runStages(ctx context.Context, r childRequest) error {
 		m.result.Keys++
 		m.countKey(kv.Key)
 	})
-	if err != nil || r.APIServer.Binary == "" {
+	if err != nil || apiServer.Binary == "" {
 		return err
 	}
-	return m.checkObjects(ctx, r.APIServer)
-}
-
-// disarm disarms the alarms that were restored from the snapshot, like `etcdctl alarm disarm`. While an
-// alarm is active, etcd refuses writes and, in the case of CORRUPT, reads as well.
-func (m *member) disarm(ctx context.Context) error {
-	disarmed, err := m.client.AlarmDisarm(ctx, &clientv3.AlarmMember{}) // the zero value selects all alarms
-	if err != nil {
-		return fmt.Errorf("disarm the restored alarms: %w", err)
-	}
-
-	for _, a := range disarmed.Alarms {
-		m.result.Alarms = append(m.result.Alarms, a.Alarm.String())
-	}
-	slices.Sort(m.result.Alarms)
-	m.result.Alarms = slices.Compact(m.result.Alarms)
-	return nil
+	return m.checkObjects(ctx, apiServer)
 }
 
 // forEachKey calls fn for every key in a range at the restored revision. It reads pages directly from the
@@ -259,9 +220,7 @@ func disableAuth(log *zap.Logger) error {
 
 	tx := schema.NewAuthBackend(log, be).BatchTx()
 	tx.Lock()
-	if tx.UnsafeReadAuthEnabled() {
-		tx.UnsafeSaveAuthEnabled(false)
-	}
+	tx.UnsafeSaveAuthEnabled(false)
 	tx.Unlock()
 	be.ForceCommit()
 
@@ -272,7 +231,7 @@ func disableAuth(log *zap.Logger) error {
 }
 
 // startEtcd starts a single-member cluster. It listens only on a Unix socket, not on any port.
-func startEtcd(log *zap.Logger, r childRequest) (*embed.Etcd, error) {
+func startEtcd(log *zap.Logger) (*embed.Etcd, error) {
 	client := url.URL{Scheme: "unix", Host: socket}
 	peer := url.URL{Scheme: "unix", Host: "peer.sock"}
 
@@ -286,8 +245,8 @@ func startEtcd(log *zap.Logger, r childRequest) (*embed.Etcd, error) {
 	c.InitialCluster = memberName + "=" + peer.String()
 	c.InitialClusterToken = memberName
 	c.EnableGRPCGateway = false
-	c.QuotaBackendBytes = max(minQuota, quotaFactor*r.Size)
-	c.UnsafeNoFsync = true // the data is removed at the end
+	c.QuotaBackendBytes = -1 // no quota, so the member never raises NOSPACE
+	c.UnsafeNoFsync = true   // the data is removed at the end
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(log)
 
 	etcd, err := embed.StartEtcd(c)

@@ -179,12 +179,15 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 
 // addUnreadable records in the result that some of a resource's objects were not returned.
 func (m *member) addUnreadable(resource, reason string, objects int64, example string) {
-	m.result.Unreadable = append(m.result.Unreadable, unreadableObjects{
-		Resource: resource,
-		Reason:   reason,
-		Objects:  objects,
-		Example:  oneLine(example),
-	})
+	for i, group := range m.result.Unreadable {
+		if group.Resource == resource && group.Reason == reason {
+			m.result.Unreadable[i].Objects += objects
+			return
+		}
+	}
+
+	group := unreadableObjects{Resource: resource, Reason: reason, Objects: objects, Example: oneLine(example)}
+	m.result.Unreadable = append(m.result.Unreadable, group)
 }
 
 // listOptions returns options for listing objects as of the restored revision, regardless of what
@@ -238,7 +241,6 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 // whole list, so readEach reads the objects one at a time and records which are unreadable. If every
 // object turns out to be readable, it returns listErr.
 func (m *member) readEach(ctx context.Context, client metadata.Getter, r resource, listErr error) error {
-	byReason := map[string]*unreadableObjects{}
 	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.storedName)
 	end := clientv3.GetPrefixRangeEnd(prefix)
 
@@ -250,21 +252,11 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 			return
 		}
 
-		reason := reasonOf(kv.Value, err.Error())
-		if byReason[reason] == nil {
-			example := path.Join(key.Namespace, key.Name) + ": " + err.Error()
-			byReason[reason] = &unreadableObjects{Resource: r.storedName, Reason: reason, Example: oneLine(example)}
-		}
-		byReason[reason].Objects++
+		example := path.Join(key.Namespace, key.Name) + ": " + err.Error()
+		m.addUnreadable(r.storedName, reasonOf(kv.Value, err.Error()), 1, example)
+		listErr = nil // explained by this object
 	})
-
-	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		m.result.Unreadable = append(m.result.Unreadable, *byReason[reason])
-	}
-	if len(byReason) == 0 {
-		return errors.Join(err, listErr)
-	}
-	return err
+	return errors.Join(err, listErr)
 }
 
 // reasonOf classifies the error that kube-apiserver returned for a stored value.

@@ -149,7 +149,7 @@ func TestKubernetesGet(t *testing.T) {
 
 		for _, o := range lostObjects() {
 			out := c.runDrill(snapshot, encryption, "get", path.Base(o.collection), o.name, "--show-secrets")
-			warned := strings.Contains(out.stderr, "alarm=NOSPACE") && strings.Contains(out.stderr, "alarm=CORRUPT")
+			warned := strings.Contains(out.stderr, "reason=nospace_alarm") && strings.Contains(out.stderr, "reason=corrupt_alarm")
 			if !out.process.Success() || !warned {
 				t.Fatalf("%s: %v\n%s", o.path(), out.process, out.stderr)
 			}

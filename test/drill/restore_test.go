@@ -93,9 +93,9 @@ func TestAlarms(t *testing.T) {
 			}
 
 			for text, wanted := range map[string]bool{
-				"alarm=NOSPACE":     slices.Contains(alarms, noSpace),
-				"alarm=CORRUPT":     slices.Contains(alarms, corrupt),
-				"inconsistent data": slices.Contains(alarms, corrupt),
+				"reason=nospace_alarm": slices.Contains(alarms, noSpace),
+				"reason=corrupt_alarm": slices.Contains(alarms, corrupt),
+				"data may be wrong":    slices.Contains(alarms, corrupt),
 			} {
 				wantCount := 0
 				if wanted {
