@@ -35,15 +35,8 @@ type Event struct {
 	Type           string // Normal or Warning
 	Reason         string
 	Component      string // the component that reported the event
-	InvolvedObject Object
+	InvolvedObject corev1.ObjectReference
 	LastTimestamp  time.Time // the latest timestamp in the event; zero if there is none
-}
-
-// Object identifies the object that an event is about.
-type Object struct {
-	Kind      string
-	Namespace string
-	Name      string
 }
 
 // DecodeEvent decodes a stored value, which is either protobuf in a Kubernetes envelope or, in older
@@ -75,17 +68,13 @@ func DecodeEvent(value []byte) (event Event, err error) {
 
 	// client-go's older recorder sets source, and the newer recorder sets reportingComponent.
 	return Event{
-		Namespace: stored.Namespace,
-		Name:      stored.Name,
-		Type:      stored.Type,
-		Reason:    stored.Reason,
-		Component: cmp.Or(stored.Source.Component, stored.ReportingController),
-		InvolvedObject: Object{
-			Kind:      stored.InvolvedObject.Kind,
-			Namespace: stored.InvolvedObject.Namespace,
-			Name:      stored.InvolvedObject.Name,
-		},
-		LastTimestamp: lastChange(stored),
+		Namespace:      stored.Namespace,
+		Name:           stored.Name,
+		Type:           stored.Type,
+		Reason:         stored.Reason,
+		Component:      cmp.Or(stored.Source.Component, stored.ReportingController),
+		InvolvedObject: stored.InvolvedObject,
+		LastTimestamp:  lastChange(stored),
 	}, nil
 }
 

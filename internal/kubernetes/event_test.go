@@ -29,7 +29,7 @@ func sampleEvent() kubernetes.Event {
 		Type:           "Warning",
 		Reason:         "BackOff",
 		Component:      "kubelet",
-		InvolvedObject: kubernetes.Object{Kind: "Pod", Namespace: "shop", Name: "web-0"},
+		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: "web-0"},
 		LastTimestamp:  last,
 	}
 }
@@ -99,7 +99,7 @@ func TestDecodeEvent(t *testing.T) {
 				Namespace:      "dev",
 				Name:           "e-1",
 				Reason:         "Rotten",
-				InvolvedObject: kubernetes.Object{Kind: "Node"},
+				InvolvedObject: corev1.ObjectReference{Kind: "Node"},
 			},
 		},
 		"newer recorder": {

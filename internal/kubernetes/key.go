@@ -2,7 +2,10 @@
 
 package kubernetes
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Key identifies the Kubernetes object that is stored under an etcd key.
 type Key struct {
@@ -31,7 +34,7 @@ func ParseKey(key string) Key {
 
 	resource, names := cutAtSlash(rest, 1)
 	twoSegments, remainder := cutAtSlash(rest, 2)
-	if isAPIGroup(resource) || isNestedResource(twoSegments) {
+	if isAPIGroup(resource) || slices.Contains(nestedResources, twoSegments) {
 		resource = twoSegments
 		names = remainder
 	}
@@ -42,15 +45,8 @@ func ParseKey(key string) Key {
 	return Key{Resource: resource, Name: names}
 }
 
-// isNestedResource reports whether name is one of the core resources that have two path segments.
-func isNestedResource(name string) bool {
-	switch name {
-	case "services/specs", "services/endpoints", "ranges/serviceips", "ranges/servicenodeports":
-		return true
-	default:
-		return false
-	}
-}
+// nestedResources lists the core resources that have two path segments.
+var nestedResources = []string{"services/specs", "services/endpoints", "ranges/serviceips", "ranges/servicenodeports"}
 
 // cutAtSlash splits text at its nth slash. If there are fewer slashes, tail is empty.
 func cutAtSlash(text string, n int) (head, tail string) {

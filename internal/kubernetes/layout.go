@@ -3,6 +3,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
@@ -103,21 +104,16 @@ func StoredName(group, resource string, custom bool) string {
 	if custom || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io" {
 		return group + "/" + resource
 	}
+	return cmp.Or(legacyNames[resource], resource)
+}
 
-	switch resource {
-	case "endpoints":
-		return "services/endpoints"
-	case "ingresses":
-		return "ingress"
-	case "nodes":
-		return "minions"
-	case "replicationcontrollers":
-		return "controllers"
-	case "services":
-		return "services/specs"
-	default:
-		return resource
-	}
+// legacyNames maps the built-in resources that are stored under another name to that name.
+var legacyNames = map[string]string{
+	"endpoints":              "services/endpoints",
+	"ingresses":              "ingress",
+	"nodes":                  "minions",
+	"replicationcontrollers": "controllers",
+	"services":               "services/specs",
 }
 
 // ResourceAt identifies a resource from the first two path segments after the root. It returns the name

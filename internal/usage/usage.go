@@ -123,13 +123,10 @@ func (u *Usage) addObject(key []byte, size int64) {
 		return
 	}
 
-	if len(u.objects) >= maxObjects {
-		u.objects = u.objects[:maxObjects-1] // drop the smallest
-	}
-
 	largestFirst := func(o Row, size int64) int { return cmp.Compare(size, o.Bytes) }
 	i, _ := slices.BinarySearchFunc(u.objects, size, largestFirst)
 	u.objects = slices.Insert(u.objects, i, Row{Name: string(key), Sum: Sum{Keys: 1, Bytes: size}})
+	u.objects = u.objects[:min(len(u.objects), maxObjects)]
 }
 
 // addSecret counts a Secret under its encryption method.
@@ -276,12 +273,7 @@ func (u *Usage) DescribeChange() string {
 	// Consider only the rows that changed in the same direction as the total.
 	const byResourceAndNamespace = 2 // index in the result of Tables
 	pairs := u.Tables(len(u.directories))[byResourceAndNamespace].Rows
-	pairs = slices.DeleteFunc(pairs, func(r Row) bool {
-		if total > 0 {
-			return r.Bytes <= 0
-		}
-		return r.Bytes >= 0
-	})
+	pairs = slices.DeleteFunc(pairs, func(r Row) bool { return r.Bytes == 0 || (r.Bytes > 0) != (total > 0) })
 	if len(pairs) == 0 {
 		return FormatSizeChange(total)
 	}
