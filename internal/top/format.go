@@ -5,7 +5,6 @@ package top
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -14,8 +13,8 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// formatSummary formats a summary as tables. The result contains only printable ASCII and newlines, even
-// though keys and errors can contain arbitrary bytes.
+// formatSummary formats a summary as tables. The result is safe to print, even though
+// keys and errors can contain arbitrary bytes.
 func formatSummary(s Summary) string {
 	var out strings.Builder
 	seconds := max(s.Seconds, 0.001) // avoid dividing by zero
@@ -26,7 +25,7 @@ func formatSummary(s Summary) string {
 		float64(s.Total.Writes)/seconds,
 		display.Size(float64(s.Total.Bytes)/seconds),
 	)
-	fmt.Fprintf(&out, "watching %s, received %s\n", escape(s.Endpoint), display.Size(s.ReceivedBytes))
+	fmt.Fprintf(&out, "watching %s, received %s\n", display.Printable(s.Endpoint), display.Size(s.ReceivedBytes))
 
 	const minColumnWidth, padding = 10, 2
 	tables := tabwriter.NewWriter(&out, minColumnWidth, 0, padding, ' ', tabwriter.AlignRight)
@@ -42,7 +41,7 @@ func formatSummary(s Summary) string {
 			"and the event tables may be incomplete\n", s.Encrypted)
 	}
 	for _, note := range s.Notes {
-		fmt.Fprintf(&out, "\n%s", escape(note))
+		fmt.Fprintf(&out, "\n%s", display.Printable(note))
 	}
 	return strings.TrimSuffix(out.String(), "\n") + "\n"
 }
@@ -64,19 +63,11 @@ func writeTable(w io.Writer, table Table, seconds float64) {
 			perSecond(row.Deleted),
 			perSecond(row.Unchanged),
 			display.Size(perSecond(row.Bytes)),
-			escape(name),
+			display.Printable(name),
 		)
 	}
 
 	if table.Partial {
 		fmt.Fprintln(w, "(too many distinct names to track, so the rates may be too low)")
 	}
-}
-
-// escape replaces everything except printable ASCII with Go escape sequences. Unlike display.Printable, it
-// keeps binary keys distinguishable.
-func escape(s string) string {
-	quoted := strconv.QuoteToASCII(s)
-	escaped := quoted[1 : len(quoted)-1]          // remove the surrounding quotes
-	return strings.ReplaceAll(escaped, `\"`, `"`) // inner quotes are printable
 }

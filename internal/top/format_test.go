@@ -5,9 +5,10 @@ package top
 import (
 	"strings"
 	"testing"
+	"unicode"
 )
 
-func isUnprintable(r rune) bool { return r < ' ' || r > '~' }
+func isUnprintable(r rune) bool { return !unicode.IsGraphic(r) }
 
 // TestEscaping verifies that key names cannot inject escape sequences.
 func TestEscaping(t *testing.T) {

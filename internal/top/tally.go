@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -40,13 +39,7 @@ type tally struct {
 	started      time.Time
 	nextRevision int64 // the first revision that has not been counted
 	tables       []*tableCounter
-	touches      map[writerTarget]int // number of writes
-}
-
-// writerTarget pairs a writer with something that it wrote to.
-type writerTarget struct {
-	writer string
-	target string // resource, subresource, and namespace, such as "pods/status in default"
+	touches      *tableCounter // writes by writer and target; see addTouch
 }
 
 // newTally returns a tally that counts the changes after the given revision.
@@ -54,7 +47,7 @@ func newTally(revision int64) *tally {
 	return &tally{
 		started:      time.Now(),
 		nextRevision: revision + 1,
-		touches:      map[writerTarget]int{},
+		touches:      newTableCounter("", mostWritesFirst),
 		tables: []*tableCounter{
 			byWriter:      newTableCounter("writer", mostWritesFirst),
 			byResource:    newTableCounter("resource", mostWritesFirst),
@@ -168,7 +161,7 @@ func joinNonEmpty(parts ...string) string {
 	return strings.Join(parts, "/")
 }
 
-// addTouch records what a writer wrote to.
+// addTouch records what a writer wrote to, such as "pods/status in default".
 func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) {
 	target := key.Resource
 	if subresource != "" {
@@ -178,27 +171,18 @@ func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) 
 		target += " in " + key.Namespace
 	}
 
-	entry := writerTarget{writer: truncate(writer), target: truncate(target)}
-	_, known := t.touches[entry]
-	hasRoom := len(t.touches) < maxNames
-	if known || hasRoom {
-		t.touches[entry]++
-	}
+	t.touches.add(writer+"\x00"+target, Count{Writes: 1})
 }
 
-// topTargets returns the targets that a writer wrote to most often.
-func (t *tally) topTargets(writer string) []string {
-	writes := map[string]int{}
-	for entry, n := range t.touches {
-		if entry.writer == writer {
-			writes[entry.target] = n
+// topTargets returns the targets that a writer wrote to most often. touches holds the sorted rows of tally.touches.
+func topTargets(writer string, touches []Row) []string {
+	var targets []string
+	for _, row := range touches {
+		if target, ok := strings.CutPrefix(row.Name, writer+"\x00"); ok && len(targets) < maxTouches {
+			targets = append(targets, target)
 		}
 	}
-
-	targets := slices.SortedFunc(maps.Keys(writes), func(a, b string) int {
-		return cmp.Or(writes[b]-writes[a], cmp.Compare(a, b))
-	})
-	return targets[:min(maxTouches, len(targets))]
+	return targets
 }
 
 // summary returns the counts so far, with at most maxRows rows in each table.
@@ -213,8 +197,9 @@ func (t *tally) summary(maxRows int) Summary {
 	}
 
 	writers := s.Tables[byWriter].Rows
+	touches := t.touches.sortedRows()
 	for i := range writers {
-		writers[i].TopTargets = t.topTargets(writers[i].Name)
+		writers[i].TopTargets = topTargets(writers[i].Name, touches)
 	}
 	return s
 }

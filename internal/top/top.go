@@ -12,7 +12,6 @@
 package top
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,12 +47,7 @@ func Run(ctx context.Context, target cli.Target, opts Options, out, stderr io.Wr
 	cluster := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // errors are returned instead of logged
 	defer cluster.Close()
 
-	choose := func(ctx context.Context) (member, error) { return chooseMember(ctx, cluster) }
-	return run(ctx, choose, opts, out)
-}
-
-func run(ctx context.Context, choose chooseFunc, opts Options, out io.Writer) error {
-	summary, watchErr := watch(ctx, choose, opts)
+	summary, watchErr := watch(ctx, cluster, opts)
 	watchErr = withPermissionHint(watchErr, opts.Prefix)
 	if watchErr != nil && summary.Total.Writes == 0 {
 		return watchErr
@@ -63,29 +57,8 @@ func run(ctx context.Context, choose chooseFunc, opts Options, out io.Writer) er
 		return errors.Join(watchErr, display.JSON(out, summary))
 	}
 
-	_, err := io.WriteString(out, formatSummary(summary))
+	_, err = io.WriteString(out, formatSummary(summary))
 	return errors.Join(watchErr, err)
-}
-
-// chooseMember returns the member to watch, or the reason that each endpoint is unusable.
-func chooseMember(ctx context.Context, cluster *etcd.Cluster) (member, error) {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-
-	o := cluster.Observe(ctx, 0)
-	if m, ok := o.MemberForReads(); ok {
-		if client := cluster.Client(m.URL); client != nil {
-			return member{url: m.URL, client: client}, nil
-		}
-	}
-
-	err := errors.New("no voting member can be watched")
-	for _, e := range o.Endpoints {
-		if cause := cmp.Or(e.StatusErr, e.MemberListErr, e.ReadErr); cause != nil {
-			err = fmt.Errorf("%w; %s: %w", err, e.URL, cause)
-		}
-	}
-	return member{}, err
 }
 
 // withPermissionHint extends an authentication or authorization error with the permission that the user

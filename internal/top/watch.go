@@ -3,6 +3,7 @@
 package top
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,13 +48,10 @@ func (m member) revision(ctx context.Context) (int64, error) {
 	return status.Revision, err
 }
 
-// chooseFunc returns the member that should be watched now.
-type chooseFunc func(context.Context) (member, error)
-
 // watch counts the writes that one member reports, and chooses a member again if the watch fails. The
 // summary is valid even if there is an error.
-func watch(ctx context.Context, choose chooseFunc, opts Options) (Summary, error) {
-	m, revision, err := connect(ctx, choose)
+func watch(ctx context.Context, cluster *etcd.Cluster, opts Options) (Summary, error) {
+	m, revision, err := connect(ctx, cluster)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -73,7 +71,7 @@ func watch(ctx context.Context, choose chooseFunc, opts Options) (Summary, error
 		t.notef("%s: %v", m.url, err)
 		wasCompacted := errors.Is(err, etcd.ErrCompacted)
 
-		m, revision, err = reconnect(ctx, choose, err)
+		m, revision, err = reconnect(ctx, cluster, err)
 		if err != nil {
 			return t.summary(opts.Rows), err
 		}
@@ -83,14 +81,27 @@ func watch(ctx context.Context, choose chooseFunc, opts Options) (Summary, error
 	}
 }
 
-// connect chooses a member and returns its revision. The choice may have waited for an unresponsive member,
-// so the revision that it saw would include earlier writes in the rates.
-func connect(ctx context.Context, choose chooseFunc) (member, int64, error) {
-	m, err := choose(ctx)
-	if err != nil {
+// connect returns the member to watch and its revision, or the reason that each endpoint is unusable.
+func connect(ctx context.Context, cluster *etcd.Cluster) (member, int64, error) {
+	observeCtx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	o := cluster.Observe(observeCtx, 0)
+
+	best, ok := o.MemberForReads()
+	client := cluster.Client(best.URL)
+	if !ok || client == nil {
+		err := errors.New("no voting member can be watched")
+		for _, e := range o.Endpoints {
+			if cause := cmp.Or(e.StatusErr, e.MemberListErr, e.ReadErr); cause != nil {
+				err = fmt.Errorf("%w; %s: %w", err, e.URL, cause)
+			}
+		}
 		return member{}, 0, err
 	}
 
+	// The observation may have waited for an unresponsive member, so its revision would include earlier writes
+	// in the rates.
+	m := member{url: best.URL, client: client}
 	revision, err := m.revision(ctx)
 	if err != nil {
 		return member{}, 0, fmt.Errorf("cannot watch %s: %w", m.url, err)
@@ -100,9 +111,9 @@ func connect(ctx context.Context, choose chooseFunc) (member, int64, error) {
 
 // reconnect calls connect until it succeeds. If ctx is canceled first, it returns the most recent reason
 // that no member is being watched, which is initially lastErr.
-func reconnect(ctx context.Context, choose chooseFunc, lastErr error) (member, int64, error) {
+func reconnect(ctx context.Context, cluster *etcd.Cluster, lastErr error) (member, int64, error) {
 	for timeutil.Sleep(ctx, retryDelay) == nil {
-		m, revision, err := connect(ctx, choose)
+		m, revision, err := connect(ctx, cluster)
 		if err == nil {
 			return m, revision, nil
 		}

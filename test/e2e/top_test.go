@@ -24,21 +24,72 @@ func TestTopFailover(t *testing.T) {
 	must(t, err)
 	go writeSteadily(t.Context(), client)
 
+	process, wait := startTop(t, l, "1h")
+	killed := awaitWatchedMember(t, l)
+	must(t, killed.Kill())
+	next := awaitWatchedMember(t, l)
+	must(t, process.Signal(syscall.SIGINT))
+
+	check(t, wait().has(0, killed.ClientURL()+": ", "watching "+next.ClientURL(), "kube-node-lease/worker-1"))
+}
+
+// TestTopCompacted compacts the revision at which top has to resume its watch.
+func TestTopCompacted(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{TLS: lab.Plain})
+	client, err := l.Client()
+	must(t, err)
+	go writeSteadily(t.Context(), client)
+
+	process, wait := startTop(t, l, "1h")
+	killed := awaitWatchedMember(t, l)
+	must(t, process.Signal(syscall.SIGSTOP), killed.Kill())
+
+	await(t, "unwatched revisions are compacted", func() error {
+		_, firstErr := client.Put(t.Context(), "/unwatched", "1")
+		response, err := client.Put(t.Context(), "/unwatched", "2")
+		if err := errors.Join(firstErr, err); err != nil {
+			return err
+		}
+		_, err = client.Compact(t.Context(), response.Header.Revision)
+		return err
+	})
+	must(t, process.Signal(syscall.SIGCONT))
+	awaitWatchedMember(t, l)
+	must(t, process.Signal(syscall.SIGINT))
+
+	check(t, wait().has(0, "because a compaction overtook the watch"))
+}
+
+// TestTopAllMembersLost verifies that top fails if it ends without a member, but still prints the earlier counts.
+func TestTopAllMembersLost(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{TLS: lab.Plain, Members: 1})
+	client, err := l.Client()
+	must(t, err)
+	go writeSteadily(t.Context(), client)
+
+	_, wait := startTop(t, l, "10s")
+	must(t, awaitWatchedMember(t, l).Kill())
+
+	check(t, wait().has(1, "kube-node-lease/worker-1"))
+}
+
+// startTop starts top. wait returns its result once it has exited.
+func startTop(t *testing.T, l *lab.Lab, duration string) (process *child.Process, wait func() result) {
+	t.Helper()
+
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), exporterBinary, append(flagsFor(l, l.Endpoints()...), "top", "--for=1h")...)
+	cmd := exec.CommandContext(t.Context(), exporterBinary, append(flagsFor(l, l.Endpoints()...), "top", "--for="+duration)...)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
 	process, err := child.Start(cmd)
 	must(t, err)
 
-	killed := awaitWatchedMember(t, l)
-	must(t, killed.Kill())
-	next := awaitWatchedMember(t, l)
-	must(t, process.Signal(syscall.SIGINT))
-	<-process.Done()
-
-	top := result{status: cmd.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
-	check(t, top.has(0, killed.ClientURL()+": ", "watching "+next.ClientURL(), "kube-node-lease/worker-1"))
+	return process, func() result {
+		<-process.Done()
+		return result{status: cmd.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
+	}
 }
 
 // awaitWatchedMember returns a running member that has sent at least 100 changes to a watch.
