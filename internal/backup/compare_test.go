@@ -33,6 +33,7 @@ type observation struct {
 
 func (f *fixture) observe(s observation) {
 	endpoint := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: "https://client"}, Status: etcd.Status{Revision: s.revision}}
+	endpoint.Status.ClusterID = s.member.ID
 	at := f.now.Add(-s.ago)
 	if s.uptime > 0 {
 		endpoint.Process.StartTime = at.Add(-s.uptime)
@@ -41,6 +42,7 @@ func (f *fixture) observe(s observation) {
 	f.store.Observe(&etcd.Observation{
 		At:        at,
 		ClusterID: s.member.ID,
+		Endpoints: []etcd.EndpointState{endpoint},
 		Members:   []etcd.MemberState{{Member: s.member, EndpointState: endpoint}},
 	})
 }
