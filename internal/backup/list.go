@@ -262,7 +262,8 @@ func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error
 	}
 	defer r.Close()
 
-	return r.isDatabase(), nil
+	head, _ := r.content.Peek(magicEnd) // a shorter file is not a snapshot
+	return hasMagic(head), nil
 }
 
 // withoutDuplicateLinks removes symlinks, such as latest.db, that point to other files in the list.

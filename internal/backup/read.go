@@ -161,12 +161,6 @@ func (r *Reader) classifyError(err error) error {
 	return problem(ReasonDecompress, "%s: %w", r.Compression, err)
 }
 
-// isDatabase reports whether the content begins with bbolt's magic number, as an etcd database does.
-func (r *Reader) isDatabase() bool {
-	head, _ := r.content.Peek(magicEnd)
-	return hasMagic(head)
-}
-
 // Close closes the file or aborts its download.
 func (r *Reader) Close() {
 	for _, cleanup := range r.cleanups {

@@ -342,16 +342,6 @@ func (s *Store) recordValid(f File) {
 	}
 }
 
-// hasUsage reports whether s.usage is set and its snapshot has not turned out to be from another cluster.
-func (s *Store) hasUsage() bool {
-	if s.usage == nil {
-		return false
-	}
-
-	comparison := s.history.compare(s.usageFile, s.Config.Interval)
-	return comparison.SameCluster.Status != etcd.False
-}
-
 // isComplete reports whether a file is no longer being written.
 func (s *Store) isComplete(f File, state *fileState) bool {
 	if isCompleteSize(f.Size) {
@@ -426,7 +416,8 @@ func (s *Store) Status() StoreStatus {
 		}
 	}
 
-	if s.hasUsage() {
+	// The snapshot may have turned out to be from another cluster since it was read.
+	if s.usage != nil && s.history.compare(s.usageFile, s.Config.Interval).SameCluster.Status != etcd.False {
 		status.Usage = s.usage
 	}
 	return status

@@ -174,10 +174,12 @@ func writeAPIServerConfig(ctx context.Context) (*rest.Config, []string, error) {
 		}
 	}
 
-	address, err := freeAddress(ctx)
+	// Find a free port and release it for kube-apiserver.
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, nil, err
 	}
+	address := listener.Addr().(*net.TCPAddr)
 
 	config := &rest.Config{
 		Host:            "https://" + address.String(),
@@ -185,16 +187,7 @@ func writeAPIServerConfig(ctx context.Context) (*rest.Config, []string, error) {
 		QPS:             -1, // no client-side rate limit
 		TLSClientConfig: rest.TLSClientConfig{CAData: certificate},
 	}
-	return config, apiServerFlags(address.Port), nil
-}
-
-// freeAddress returns a loopback address whose port is not in use.
-func freeAddress(ctx context.Context) (*net.TCPAddr, error) {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	return listener.Addr().(*net.TCPAddr), listener.Close()
+	return config, apiServerFlags(address.Port), listener.Close()
 }
 
 // apiServerFlags returns the flags for an isolated kube-apiserver that uses the files from writeAPIServerConfig.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 	"time"
@@ -25,8 +26,7 @@ type Finder struct {
 	searched bool
 
 	parts      []part // from the last count of all keys
-	counted    bool
-	fewestKeys int64 // the lowest count since the last search
+	fewestKeys int64  // the lowest count since the last search
 }
 
 // Root returns the result of FindRoot. Because the search walks whole directories, it is repeated only if it
@@ -49,7 +49,7 @@ func (f *Finder) Root(ctx context.Context, api API) (string, error) {
 
 	f.root = root
 	f.searched = true
-	f.counted = false
+	f.fewestKeys = math.MaxInt64
 	return root, nil
 }
 
@@ -76,10 +76,7 @@ func (f *Finder) CountKeys(ctx context.Context, api API) (int64, error) {
 		keys = max(keys-response.Count, 0)
 	}
 
-	if !f.counted || keys < f.fewestKeys {
-		f.counted = true
-		f.fewestKeys = keys
-	}
+	f.fewestKeys = min(f.fewestKeys, keys)
 	if keys > 2*f.fewestKeys {
 		f.searched = false
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -121,7 +122,7 @@ func (t *tally) addChange(kv etcd.KeyValue) {
 	if event, err := kubernetes.DecodeEvent(kv.Value); err == nil {
 		object := event.InvolvedObject
 		t.tables[byEventReason].add(event.Type+" "+event.Reason, count)
-		t.tables[byEventObject].add(joinNonEmpty(object.Kind, object.Namespace, object.Name), count)
+		t.tables[byEventObject].add(path.Join(object.Kind, object.Namespace, object.Name), count)
 	}
 }
 
@@ -153,12 +154,6 @@ func writerName(w kubernetes.Write, key kubernetes.Key) string {
 	default:
 		return fmt.Sprintf("(unknown: %s)", w.UnknownReason)
 	}
-}
-
-// joinNonEmpty joins the non-empty parts with slashes.
-func joinNonEmpty(parts ...string) string {
-	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
-	return strings.Join(parts, "/")
 }
 
 // addTouch records what a writer wrote to, such as "pods/status in default".

@@ -3,6 +3,7 @@
 package verifysnapshot
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -101,17 +102,15 @@ func changedBuckets(buckets, older map[string]backup.Bucket) []string {
 	})
 }
 
+// entryNouns holds the plural nouns for the entries in the best-known buckets.
+var entryNouns = map[string]string{
+	"lease":           "leases",
+	"authUsers":       "users",
+	"authRoles":       "roles",
+	"members_removed": "removed members",
+}
+
 // describeEntries returns a plural noun for the entries in a bucket.
 func describeEntries(bucket string) string {
-	switch bucket {
-	case "lease":
-		return "leases"
-	case "authUsers":
-		return "users"
-	case "authRoles":
-		return "roles"
-	case "members_removed":
-		return "removed members"
-	}
-	return "entries in the " + display.Printable(bucket) + " bucket"
+	return cmp.Or(entryNouns[bucket], "entries in the "+display.Printable(bucket)+" bucket")
 }
