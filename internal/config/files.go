@@ -100,8 +100,9 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
+// isDirectory does not follow symbolic links, because one link to a hung file system would fail the whole listing.
 func isDirectory(path string) bool {
-	info, err := os.Stat(path)
+	info, err := os.Lstat(path)
 	return err == nil && info.IsDir()
 }
 
