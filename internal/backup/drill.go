@@ -5,12 +5,12 @@ package backup
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/etcdops/etcdops/internal/disk"
-	"github.com/etcdops/etcdops/internal/display"
 )
 
 // DrillResult is the result of a restore drill, which etcd_restore_drill writes to a file.
@@ -53,27 +53,11 @@ func ReadDrillResult(name string) (DrillResult, error) {
 
 // WriteDrillResult atomically replaces a drill result file.
 func WriteDrillResult(name string, d DrillResult) error {
-	file, err := os.CreateTemp(filepath.Dir(name), ".drill-*")
+	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(file.Name()) // has no effect after the rename
-	defer file.Close()
 
 	// The exporter runs as a different user and must be able to read the file.
-	if err := file.Chmod(0o644); err != nil {
-		return err
-	}
-
-	if err := display.JSON(file, d); err != nil {
-		return err
-	}
-	if err := file.Sync(); err != nil {
-		return err
-	}
-	if err := file.Close(); err != nil {
-		return err
-	}
-
-	return os.Rename(file.Name(), name)
+	return renameio.WriteFile(name, append(text, '\n'), 0o644, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(name)))
 }

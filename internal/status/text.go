@@ -9,10 +9,10 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-	"unicode/utf8"
 
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
+	"github.com/mitchellh/go-wordwrap"
 
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
@@ -33,19 +33,8 @@ type textBuilder struct{ strings.Builder }
 
 // paragraph writes a prefix followed by wrapped text. Continuation lines are indented to match the prefix.
 func (s *textBuilder) paragraph(prefix, text string) {
-	line := prefix
-	for i, word := range strings.Split(display.Sanitize(text, maxTextLength), " ") {
-		switch {
-		case i == 0:
-			line += word
-		case utf8.RuneCountInString(line+word) < screenColumns:
-			line += " " + word
-		default:
-			fmt.Fprintln(s, line)
-			line = strings.Repeat(" ", len(prefix)) + word
-		}
-	}
-	fmt.Fprintln(s, line)
+	wrapped := wordwrap.WrapString(display.Sanitize(text, maxTextLength), uint(screenColumns-len(prefix)))
+	fmt.Fprintln(s, prefix+strings.ReplaceAll(wrapped, "\n", "\n"+strings.Repeat(" ", len(prefix))))
 }
 
 // field writes each of texts as a paragraph and puts the label in front of the first paragraph. It writes
