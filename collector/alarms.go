@@ -6,10 +6,11 @@ import (
 	"fmt"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
-var alarmActive = gauge(
+var alarmsMetrics metricList
+
+var alarmActive = alarmsMetrics.gauge(
 	"alarm_active",
 	"Whether the alarm is active for the member. The alarm label is NOSPACE (etcd is rejecting writes) or "+
 		"CORRUPT (members have different data). Every member has a series for both, unless the alarms are "+
@@ -22,7 +23,7 @@ func alarmsCollector() Spec {
 		Name:             "alarms",
 		Help:             "Active alarms. They are read with Maintenance.Status, which writes nothing to the raft log.",
 		EnabledByDefault: true,
-		Metrics:          []*metric.Definition{alarmActive},
+		Metrics:          alarmsMetrics,
 		New:              func(Deps) UpdateFunc { return updateAlarms },
 	}
 }

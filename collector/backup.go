@@ -12,142 +12,132 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // Metrics exported by the backup collector.
 var (
-	backupStoreUp = gauge(
+	backupMetrics metricList
+
+	backupStoreUp = backupMetrics.gauge(
 		"backup_store_up",
 		"Whether the last attempt to list the backup store succeeded. The value is also 0 if reading a snapshot "+
 			"has stalled.",
 		"store",
 	)
-	backupFiles = gauge(
+	backupFiles = backupMetrics.gauge(
 		"backup_files",
 		"Number of candidate snapshot files in the backup store. Absent if no files were found and the store "+
 			"could not be read completely.",
 		"store",
 	)
-	backupInterval = gauge(
+	backupInterval = backupMetrics.gauge(
 		"backup_interval_seconds",
 		"Configured interval between backups, in seconds.",
 		"store",
 	)
-	backupTimestamp = gauge(
+	backupTimestamp = backupMetrics.gauge(
 		"backup_timestamp_seconds",
 		"Unix time of the newest complete snapshot file. This is its modification time, or the time in its "+
 			"name if time_from_name is set.",
 		"store",
 	)
-	backupAge = gauge(
+	backupAge = backupMetrics.gauge(
 		"backup_age_seconds",
 		"Age of the newest snapshot file, in seconds.",
 		"store",
 	)
-	backupSizeBytes = gauge(
+	backupSizeBytes = backupMetrics.gauge(
 		"backup_size_bytes",
 		"Size of the newest snapshot file as stored, in bytes.",
 		"store",
 	)
-	backupUncompressedSizeBytes = gauge(
+	backupUncompressedSizeBytes = backupMetrics.gauge(
 		"backup_uncompressed_size_bytes",
 		"Size of the newest snapshot after decompression, in bytes.",
 		"store",
 	)
-	backupVerified = gauge(
+	backupVerified = backupMetrics.gauge(
 		"backup_verified",
 		"Whether the newest snapshot is intact and not known to be from another cluster. Absent until "+
 			"verification has produced a definite result.",
 		"store",
 	)
-	backupMatchesCluster = gauge(
+	backupMatchesCluster = backupMetrics.gauge(
 		"backup_matches_cluster",
 		"Whether the newest snapshot matches the cluster. For check=\"identity\", 1 means that the snapshot was "+
 			"taken from this cluster. For check=\"age\", 1 means that its data was less than one backup "+
 			"interval old when the file was written. Absent if the result is unknown.",
 		"store", "check",
 	)
-	backupVerifiedTimestamp = gauge(
+	backupVerifiedTimestamp = backupMetrics.gauge(
 		"backup_verified_timestamp_seconds",
 		"Unix time when the newest snapshot was checked, whether or not it passed verification.",
 		"store",
 	)
-	backupRevision = gauge(
+	backupRevision = backupMetrics.gauge(
 		"backup_revision",
 		"Keyspace revision of the newest snapshot.",
 		"store",
 	)
-	backupKeys = gauge(
+	backupKeys = backupMetrics.gauge(
 		"backup_keys",
 		"Number of live keys in the newest snapshot.",
 		"store",
 	)
-	backupLeases = gauge(
+	backupLeases = backupMetrics.gauge(
 		"backup_leases",
 		"Number of leases in the newest snapshot.",
 		"store",
 	)
-	backupGroupBytes = gauge(
+	backupGroupBytes = backupMetrics.gauge(
 		"backup_group_bytes",
 		"Size of all stored revisions of a key group in the newest valid snapshot, in bytes. The prefix and "+
 			"group labels match those of "+keyspaceGroupKeys.Name+".",
 		"store", "prefix", "group",
 	)
-	backupProblem = gauge(
+	backupProblem = backupMetrics.gauge(
 		"backup_problem",
 		"Problem or warning found in the backup store, with a constant value of 1. See docs/backups.md for the "+
 			"values of the reason label.",
 		"store", "reason",
 	)
-	backupValidTimestamp = gauge(
+	backupValidTimestamp = backupMetrics.gauge(
 		"backup_valid_timestamp_seconds",
 		"Unix time of the newest valid snapshot. If the exporter saw newer data in the cluster more than a "+
 			"minute (or one backup interval, if shorter) before the file was written, that earlier time is "+
 			"reported instead.",
 		"store",
 	)
-	backupUnverifiedTimestamp = gauge(
+	backupUnverifiedTimestamp = backupMetrics.gauge(
 		"backup_unverified_timestamp_seconds",
 		"Unix time of the newest snapshot that is accepted without full verification, for example because "+
 			"verification is disabled. Absent unless it is newer than the last valid snapshot.",
 		"store",
 	)
-	drillInterval = gauge(
+	drillInterval = backupMetrics.gauge(
 		"backup_restore_drill_interval_seconds",
 		"Configured interval between restore drills, in seconds. Only present for stores with a "+
 			"drill_result_file.",
 		"store",
 	)
-	drillSuccess = gauge(
+	drillSuccess = backupMetrics.gauge(
 		"backup_restore_drill_success",
 		"Whether the last restore drill restored a snapshot from the store and passed all checks. A drill that "+
 			"was interrupted or could not run leaves the value unchanged.",
 		"store",
 	)
-	drillTimestamp = gauge(
+	drillTimestamp = backupMetrics.gauge(
 		"backup_restore_drill_timestamp_seconds",
 		"Unix time when the last restore drill finished.",
 		"store",
 	)
-	drillRecovery = gauge(
+	drillRecovery = backupMetrics.gauge(
 		"backup_restore_drill_recovery_seconds",
 		"Duration of each recovery phase in the last restore drill, in seconds. The phase label is "+
 			"\"download\", \"verify\", \"restore\", \"start etcd\", or \"start kube-apiserver\". Absent if the drill failed.",
 		"store", "phase",
 	)
-	drillResources = gauge(
-		"backup_restore_drill_resources",
-		"Number of resource types that kube-apiserver listed in the last restore drill, or 0 if "+
-			"kube-apiserver was not started.",
-		"store",
-	)
-	drillObjects = gauge(
-		"backup_restore_drill_objects",
-		"Number of objects that kube-apiserver read in the last restore drill.",
-		"store",
-	)
-	drillFailures = gauge(
+	drillFailures = backupMetrics.gauge(
 		"backup_restore_drill_failures",
 		"Number of objects that kube-apiserver did not return in the last restore drill, excluding those that "+
 			"need a conversion webhook. See docs/restore-drill.md for the values of the reason label.",
@@ -166,33 +156,8 @@ func backupCollector() Spec {
 		Help: "Age and validity of backups. Each store is listed in the background every check_interval. New " +
 			"snapshots are read once and compared with the cluster.",
 		EnabledByDefault: true,
-		Metrics: []*metric.Definition{
-			backupStoreUp,
-			backupFiles,
-			backupInterval,
-			backupTimestamp,
-			backupAge,
-			backupSizeBytes,
-			backupUncompressedSizeBytes,
-			backupVerified,
-			backupMatchesCluster,
-			backupVerifiedTimestamp,
-			backupRevision,
-			backupKeys,
-			backupLeases,
-			backupGroupBytes,
-			backupProblem,
-			backupValidTimestamp,
-			backupUnverifiedTimestamp,
-			drillInterval,
-			drillSuccess,
-			drillTimestamp,
-			drillRecovery,
-			drillResources,
-			drillObjects,
-			drillFailures,
-		},
-		New: newBackupUpdate,
+		Metrics:          backupMetrics,
+		New:              newBackupUpdate,
 	}
 }
 
@@ -320,8 +285,6 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 func addDrill(out *Output, store string, drill backup.DrillResult) {
 	out.AddBool(drillSuccess, drill.Success, store)
 	out.Add(drillTimestamp, unixSeconds(drill.Time), store)
-	out.Add(drillResources, float64(drill.Resources), store)
-	out.Add(drillObjects, float64(drill.Objects), store)
 
 	for phase, seconds := range drill.RecoverySeconds {
 		out.Add(drillRecovery, seconds, store, phase)

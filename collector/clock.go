@@ -12,17 +12,18 @@ import (
 	"github.com/etcdops/etcdops/internal/clockskew"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/limit"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 var (
-	endpointClockSkew = gauge(
+	clockMetrics metricList
+
+	endpointClockSkew = clockMetrics.gauge(
 		"endpoint_clock_skew_seconds",
 		"Estimated difference between the member's clock and the exporter's clock, in seconds. It is positive "+
 			"if the member is ahead. Absent if the client port serves only gRPC and metrics_urls has no entry for it.",
 		"url",
 	)
-	endpointClockSkewError = gauge(
+	endpointClockSkewError = clockMetrics.gauge(
 		"endpoint_clock_skew_error_seconds",
 		"Maximum error of the clock skew estimate, in seconds.",
 		"url",
@@ -35,7 +36,7 @@ func clockCollector() Spec {
 		Help: "Clock skew between each member and the exporter. It is estimated in the background from the Date " +
 			"headers of HTTP responses.",
 		EnabledByDefault: true,
-		Metrics:          []*metric.Definition{endpointClockSkew, endpointClockSkewError},
+		Metrics:          clockMetrics,
 		New: func(d Deps) UpdateFunc {
 			c := &clockTracker{deps: d, members: map[string]*Clock{}}
 			return c.update

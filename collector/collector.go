@@ -91,10 +91,16 @@ type Limits struct {
 	Snapshots    *limit.Limiter // limits snapshot verifications
 }
 
-func gauge(name, help string, labels ...string) *metric.Definition {
-	return metric.Define(metric.Gauge, Namespace+"_"+name, help, labels...)
+// metricList holds the definitions of a group of metrics, in the order of their declaration. It is complete once
+// the package's variables have been initialized, and does not change afterward.
+type metricList []*metric.Definition
+
+func (l *metricList) gauge(name, help string, labels ...string) *metric.Definition {
+	return l.add(metric.Gauge, name, help, labels...)
 }
 
-func counter(name, help string, labels ...string) *metric.Definition {
-	return metric.Define(metric.Counter, Namespace+"_"+name, help, labels...)
+func (l *metricList) add(metricType metric.Type, name, help string, labels ...string) *metric.Definition {
+	m := metric.Define(metricType, Namespace+"_"+name, help, labels...)
+	*l = append(*l, m)
+	return m
 }

@@ -4,15 +4,16 @@ package collector
 
 import (
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 var (
-	clusterRevision = gauge(
+	compactionMetrics metricList
+
+	clusterRevision = compactionMetrics.gauge(
 		"cluster_revision",
 		"Highest keyspace revision reported by any member of the cluster.",
 	)
-	clusterCompactRevision = gauge(
+	clusterCompactRevision = compactionMetrics.gauge(
 		"cluster_compact_revision",
 		"Revision of the last compaction, or 0 if the keyspace has never been compacted.",
 	)
@@ -24,7 +25,7 @@ func compactionCollector() Spec {
 		Help:             "Current and compacted revision. The compacted revision is found by bisection with count-only KV.Range requests.",
 		EnabledByDefault: true,
 		ObserveOptions:   etcd.WithCompactRevision,
-		Metrics:          []*metric.Definition{clusterRevision, clusterCompactRevision},
+		Metrics:          compactionMetrics,
 		New:              func(Deps) UpdateFunc { return updateCompaction },
 	}
 }

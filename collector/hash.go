@@ -12,21 +12,22 @@ import (
 
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 var (
-	clusterHashConsistent = gauge(
+	hashMetrics metricList
+
+	clusterHashConsistent = hashMetrics.gauge(
 		"cluster_hash_consistent",
 		"Whether the responding voters returned the same keyspace hash for the same revision. Absent if the hashes "+
 			"cannot be compared.",
 	)
-	clusterHashRevision = gauge(
+	clusterHashRevision = hashMetrics.gauge(
 		"cluster_hash_revision",
 		"Revision at which the voters' keyspace hashes were last compared. Absent if the last attempt was "+
 			"inconclusive.",
 	)
-	clusterHashTimestamp = gauge(
+	clusterHashTimestamp = hashMetrics.gauge(
 		"cluster_hash_timestamp_seconds",
 		"Unix time when the voters' keyspace hashes were last compared. Absent if the last attempt was "+
 			"inconclusive.",
@@ -40,7 +41,7 @@ func hashCollector() Spec {
 			"called on one voter at a time. Requires the root role if authentication is enabled.",
 		Expensive:      true,
 		ObserveOptions: etcd.WithCompactRevision,
-		Metrics:        []*metric.Definition{clusterHashConsistent, clusterHashRevision, clusterHashTimestamp},
+		Metrics:        hashMetrics,
 		New: func(d Deps) UpdateFunc {
 			h := &hashChecker{cluster: d.Cluster, lastAttempt: time.Now()}
 			h.job = job{jobs: d.Jobs, log: d.Log, run: h.check, idleTimeout: hashIdleTimeout}

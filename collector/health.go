@@ -8,18 +8,19 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 var (
-	endpointHealthy = gauge(
+	healthMetrics metricList
+
+	endpointHealthy = healthMetrics.gauge(
 		"endpoint_healthy",
 		"Whether the endpoint responded in time to a read of the probe key, even if permission was denied. The "+
 			"check label is linearizable_read (requires a quorum; skipped for learners) or serializable_read (local "+
 			"to the member). Absent if the exporter cannot connect or log in, which says nothing about the member.",
 		"url", "check",
 	)
-	endpointCheckDuration = gauge(
+	endpointCheckDuration = healthMetrics.gauge(
 		"endpoint_check_duration_seconds",
 		"Duration of the health check read in seconds, whether or not it succeeded. Absent if the endpoint is "+
 			"down.",
@@ -33,7 +34,7 @@ func healthCollector() Spec {
 		Help: "Health of each endpoint. It is checked with one linearizable and one serializable count-only " +
 			"KV.Range request.",
 		EnabledByDefault: true,
-		Metrics:          []*metric.Definition{endpointHealthy, endpointCheckDuration},
+		Metrics:          healthMetrics,
 		New:              func(Deps) UpdateFunc { return updateHealth },
 	}
 }

@@ -19,40 +19,41 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/limit"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // Metrics exported by the keyspace collector.
 var (
-	keyspaceKeys = gauge(
+	keyspaceMetrics metricList
+
+	keyspaceKeys = keyspaceMetrics.gauge(
 		"keyspace_keys",
 		"Number of keys under the prefix. If etcd has keys but none of them match a configured prefix, their "+
 			"total is reported with an empty prefix label.",
 		"prefix",
 	)
-	keyspaceGroupKeys = gauge(
+	keyspaceGroupKeys = keyspaceMetrics.gauge(
 		"keyspace_group_keys",
 		"Number of keys by group, which is the path segment after the prefix, such as a Kubernetes resource. "+
 			"Groups beyond the max_groups limit are summed in group=\"__other__\", and keys directly under the prefix "+
 			"in group=\"__leaf__\".",
 		"prefix", "group",
 	)
-	keyspaceGroups = gauge(
+	keyspaceGroups = keyspaceMetrics.gauge(
 		"keyspace_groups",
 		"Number of key groups under the prefix. At most 20,000 groups are counted.",
 		"prefix",
 	)
-	keyspaceScanTimestamp = gauge(
+	keyspaceScanTimestamp = keyspaceMetrics.gauge(
 		"keyspace_scan_timestamp_seconds",
 		"Unix time when the last complete key scan finished.",
 		"prefix",
 	)
-	keyspaceScanDuration = gauge(
+	keyspaceScanDuration = keyspaceMetrics.gauge(
 		"keyspace_scan_duration_seconds",
 		"Duration of the last complete key scan in seconds, including pauses between requests.",
 		"prefix",
 	)
-	keyspaceScanSuccess = gauge(
+	keyspaceScanSuccess = keyspaceMetrics.gauge(
 		"keyspace_scan_success",
 		"Whether the latest key scan completed. If it did not, the other keyspace metrics keep the values of "+
 			"the last complete scan.",
@@ -85,15 +86,8 @@ func keyspaceCollector() Spec {
 			"serializable KV.Range requests that transfer no values.",
 		EnabledByDefault: true,
 		Expensive:        true,
-		Metrics: []*metric.Definition{
-			keyspaceKeys,
-			keyspaceGroupKeys,
-			keyspaceGroups,
-			keyspaceScanTimestamp,
-			keyspaceScanDuration,
-			keyspaceScanSuccess,
-		},
-		New: newKeyspaceUpdate,
+		Metrics:          keyspaceMetrics,
+		New:              newKeyspaceUpdate,
 	}
 }
 

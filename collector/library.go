@@ -148,7 +148,7 @@ type clusterCollector struct {
 
 // Describe implements prometheus.Collector.
 func (c *clusterCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, m := range ExporterMetrics() {
+	for _, m := range ExporterMetrics {
 		ch <- m.Desc()
 	}
 

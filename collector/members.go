@@ -9,88 +9,89 @@ import (
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // Metrics exported by the members collector.
 var (
-	clusterMembers = gauge(
+	membersMetrics metricList
+
+	clusterMembers = membersMetrics.gauge(
 		"cluster_members",
 		"Number of members in the member list. The role label is voter or learner. Absent until a member "+
 			"list has been received.",
 		"role",
 	)
-	clusterMembersUnstarted = gauge(
+	clusterMembersUnstarted = membersMetrics.gauge(
 		"cluster_members_unstarted",
 		"Number of members that were added but have never started. An unstarted voter counts toward the "+
 			"quorum size but cannot vote.",
 	)
-	memberInfo = gauge(
+	memberInfo = membersMetrics.gauge(
 		"member_info",
 		"Information from the member list, with a constant value of 1. URLs are separated by commas, and the "+
 			"learner label is true or false.",
 		"member_id", "member", "peer_urls", "client_urls", "learner",
 	)
-	memberStarted = gauge(
+	memberStarted = membersMetrics.gauge(
 		"member_started",
 		"Whether the member has started at least once, which is when etcd publishes its name.",
 		"member_id", "member",
 	)
-	memberHealthy = gauge(
+	memberHealthy = membersMetrics.gauge(
 		"member_healthy",
 		"Whether the voter completed a linearizable read and has not diverged. The value is 0 if the voter has never "+
 			"started. Absent if the exporter has no endpoint for the voter, cannot connect or log in, or fails to reach "+
 			"more voters than the cluster's quorum allows to be down.",
 		"member_id", "member",
 	)
-	memberDivergedRevisions = gauge(
+	memberDivergedRevisions = membersMetrics.gauge(
 		"member_diverged_revisions",
 		"Lower bound for how far the member's revision is from the other members' after applying the same raft "+
 			"entries. A value above 0 means that the member has different data. Lag does not count. Absent unless "+
 			"this member and at least one other are responding.",
 		"member_id", "member",
 	)
-	clusterVotersHealthy = gauge(
+	clusterVotersHealthy = membersMetrics.gauge(
 		"cluster_voters_healthy",
 		"Number of voters that are known to be healthy. Absent if the number is below the quorum size although "+
 			"quorum is not known to be lost.",
 	)
-	clusterQuorumSize = gauge(
+	clusterQuorumSize = membersMetrics.gauge(
 		"cluster_quorum_size",
 		"Number of voters required for a quorum. This is a majority of all voters, including those that have "+
 			"never started.",
 	)
-	clusterHasQuorum = gauge(
+	clusterHasQuorum = membersMetrics.gauge(
 		"cluster_has_quorum",
 		"Whether the cluster has a quorum, based on linearizable reads. Absent if no read proved a quorum but "+
 			"too few voters are known to be unhealthy to rule one out, or no member list has been received.",
 	)
-	clusterFailureTolerance = gauge(
+	clusterFailureTolerance = membersMetrics.gauge(
 		"cluster_failure_tolerance",
 		"Number of voters that can fail before quorum is lost (healthy voters minus the quorum size). "+
 			"Absent if this exporter cannot check every voter.",
 	)
-	clusterHasLeader = gauge(
+	clusterHasLeader = membersMetrics.gauge(
 		"cluster_has_leader",
 		"Whether the cluster has a leader. Absent if no voter reports a leader but quorum is not known to be lost.",
 	)
-	clusterViews = gauge(
+	clusterViews = membersMetrics.gauge(
 		"cluster_views",
 		"Number of distinct values that the responding voters report for the property in the \"of\" label "+
 			"(membership, leader, or cluster_id). A value above 1 means that the voters disagree.",
 		"of",
 	)
-	endpointView = gauge(
+	endpointView = membersMetrics.gauge(
 		"endpoint_view",
 		"Checksum of the value that a voter reports for the property in the \"of\" label (membership, leader, or "+
 			"cluster_id). Voters that agree have the same checksum.",
 		"url", "of",
 	)
-	clusterEndpointsUnlisted = gauge(
+	clusterEndpointsUnlisted = membersMetrics.gauge(
 		"cluster_endpoints_unlisted",
 		"Number of endpoints served by a member that is not in the member list.",
 	)
-	clusterMembersUnmonitored = gauge(
+	clusterMembersUnmonitored = membersMetrics.gauge(
 		"cluster_members_unmonitored",
 		"Number of started members for which this exporter has no endpoint.",
 	)
@@ -101,24 +102,8 @@ func membersCollector() Spec {
 		Name:             "members",
 		Help:             "Membership, quorum, and agreement between voters, from serializable Cluster.MemberList requests.",
 		EnabledByDefault: true,
-		Metrics: []*metric.Definition{
-			clusterMembers,
-			clusterMembersUnstarted,
-			memberInfo,
-			memberStarted,
-			memberHealthy,
-			memberDivergedRevisions,
-			clusterVotersHealthy,
-			clusterQuorumSize,
-			clusterHasQuorum,
-			clusterFailureTolerance,
-			clusterHasLeader,
-			clusterViews,
-			endpointView,
-			clusterEndpointsUnlisted,
-			clusterMembersUnmonitored,
-		},
-		New: func(Deps) UpdateFunc { return updateMembers },
+		Metrics:          membersMetrics,
+		New:              func(Deps) UpdateFunc { return updateMembers },
 	}
 }
 

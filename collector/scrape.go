@@ -22,31 +22,30 @@ import (
 
 // Metrics about the exporter itself.
 var (
-	collectorSuccess = gauge(
+	// ExporterMetrics lists the metrics that are added to every scrape of a cluster.
+	ExporterMetrics metricList
+
+	collectorSuccess = ExporterMetrics.gauge(
 		"exporter_collector_success",
 		"Whether the collector succeeded. An endpoint that is down is not a failure. "+
 			"A value of 0 for collector=\"etcd\" means that the cluster was not "+
 			"scraped because the exporter is overloaded or still connecting.",
 		"collector",
 	)
-	collectorDuration = gauge(
+	collectorDuration = ExporterMetrics.gauge(
 		"exporter_collector_duration_seconds",
 		"Time the collector took during this scrape, in seconds. The etcd requests that all collectors share "+
 			"are reported as the \"etcd\" collector.",
 		"collector",
 	)
-	rpcErrors = counter(
+	rpcErrors = ExporterMetrics.add(
+		metric.Counter,
 		"exporter_rpc_errors_total",
 		"Total number of failed requests to the cluster's endpoints, by gRPC method and status code. Expected "+
 			"errors, such as reading a compacted revision, are not counted.",
 		"method", "code",
 	)
 )
-
-// ExporterMetrics returns the metrics that are added to every scrape of a cluster.
-func ExporterMetrics() []*metric.Definition {
-	return []*metric.Definition{collectorSuccess, collectorDuration, rpcErrors}
-}
 
 const (
 	// maxScrapes limits concurrent scrapes of a cluster so that monitoring cannot overload etcd. Identical

@@ -7,110 +7,111 @@ import (
 	"slices"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // Metrics exported by the status collector.
 var (
-	endpointUp = gauge(
+	statusMetrics metricList
+
+	endpointUp = statusMetrics.gauge(
 		"endpoint_up",
 		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known "+
 			"endpoint.",
 		"url",
 	)
-	endpointInfo = gauge(
+	endpointInfo = statusMetrics.gauge(
 		"endpoint_info",
 		"Information about the member that serves the endpoint, with a constant value of 1. IDs are "+
 			"hexadecimal, as in etcdctl. The storage_version label is empty before etcd 3.6.",
 		"url", "member", "member_id", "cluster_id", "version", "storage_version",
 	)
-	endpointDBSizeBytes = gauge(
+	endpointDBSizeBytes = statusMetrics.gauge(
 		"endpoint_db_size_bytes",
 		"Size of the database file in bytes, including free pages.",
 		"url",
 	)
-	endpointDBInUseBytes = gauge(
+	endpointDBInUseBytes = statusMetrics.gauge(
 		"endpoint_db_in_use_bytes",
 		"Size of the database in bytes, excluding the free pages that a defragmentation would reclaim.",
 		"url",
 	)
-	endpointDBQuotaBytes = gauge(
+	endpointDBQuotaBytes = statusMetrics.gauge(
 		"endpoint_db_quota_bytes",
 		"Database size in bytes at which etcd raises the NOSPACE alarm. Absent if the quota is disabled. "+
 			"Before etcd 3.6, this requires access to the member's /metrics.",
 		"url",
 	)
-	endpointIsLeader = gauge(
+	endpointIsLeader = statusMetrics.gauge(
 		"endpoint_is_leader",
 		"Whether the member is the leader.",
 		"url",
 	)
-	endpointHasLeader = gauge(
+	endpointHasLeader = statusMetrics.gauge(
 		"endpoint_has_leader",
 		"Whether the member reports that the cluster has a leader.",
 		"url",
 	)
-	endpointIsLearner = gauge(
+	endpointIsLearner = statusMetrics.gauge(
 		"endpoint_is_learner",
 		"Whether the member is a learner (a non-voting member).",
 		"url",
 	)
-	endpointRaftTerm = gauge(
+	endpointRaftTerm = statusMetrics.gauge(
 		"endpoint_raft_term",
 		"Current raft term of the member.",
 		"url",
 	)
-	endpointRaftIndex = gauge(
+	endpointRaftIndex = statusMetrics.gauge(
 		"endpoint_raft_index",
 		"Highest raft index that the member knows to be committed.",
 		"url",
 	)
-	endpointRaftAppliedIndex = gauge(
+	endpointRaftAppliedIndex = statusMetrics.gauge(
 		"endpoint_raft_applied_index",
 		"Highest raft index that the member has applied.",
 		"url",
 	)
-	endpointRevision = gauge(
+	endpointRevision = statusMetrics.gauge(
 		"endpoint_revision",
 		"Current keyspace revision of the member.",
 		"url",
 	)
-	endpointFailure = gauge(
+	endpointFailure = statusMetrics.gauge(
 		"endpoint_failure",
 		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
 			"defragmenting, tls, auth, dns, not_etcd (a metrics port, another service, or an emulator such as kine), or other.",
 		"url", "reason",
 	)
-	endpointKnownIssue = gauge(
+	endpointKnownIssue = statusMetrics.gauge(
 		"endpoint_known_issue",
 		"Known issue in the member's etcd version that a patch release fixes, with a constant value of 1. The "+
 			"issue label is an etcd issue number, CVE ID, or GHSA ID. The severity label is critical or warning.",
 		"url", "issue", "severity",
 	)
-	endpointDiskFreeBytes = gauge(
+	endpointDiskFreeBytes = statusMetrics.gauge(
 		"endpoint_disk_free_bytes",
 		"Free space on the file system that holds the member's data directory, in bytes. This metric requires "+
 			"a known data directory (see data_dirs) and is also exported while the member is down.",
 		"url",
 	)
-	endpointDiskSizeBytes = gauge(
+	endpointDiskSizeBytes = statusMetrics.gauge(
 		"endpoint_disk_size_bytes",
 		"Size of the file system that holds the member's data directory, in bytes.",
 		"url",
 	)
-	endpointDiskFreeInodes = gauge(
+	endpointDiskFreeInodes = statusMetrics.gauge(
 		"endpoint_disk_free_inodes",
 		"Number of free inodes on a file system that the member writes to. The disk label is data (the data "+
 			"directory) or wal (the write-ahead log). Absent if the file system has no inode limit.",
 		"url", "disk",
 	)
-	endpointWALDiskFreeBytes = gauge(
+	endpointWALDiskFreeBytes = statusMetrics.gauge(
 		"endpoint_wal_disk_free_bytes",
 		"Free space on the file system that holds the member's write-ahead log (wal_dirs, or member/wal by "+
 			"default), in bytes. Absent if the log shares a file system with the data directory.",
 		"url",
 	)
-	endpointWALDiskSizeBytes = gauge(
+	endpointWALDiskSizeBytes = statusMetrics.gauge(
 		"endpoint_wal_disk_size_bytes",
 		"Size of the file system that holds the member's write-ahead log, in bytes. Absent if the log shares "+
 			"a file system with the data directory.",
@@ -124,28 +125,8 @@ func statusCollector() Spec {
 		Help:             "Status of each endpoint, from Maintenance.Status.",
 		EnabledByDefault: true,
 		ObserveOptions:   etcd.WithDisks,
-		Metrics: []*metric.Definition{
-			endpointUp,
-			endpointInfo,
-			endpointDBSizeBytes,
-			endpointDBInUseBytes,
-			endpointDBQuotaBytes,
-			endpointIsLeader,
-			endpointHasLeader,
-			endpointIsLearner,
-			endpointRaftTerm,
-			endpointRaftIndex,
-			endpointRaftAppliedIndex,
-			endpointRevision,
-			endpointFailure,
-			endpointKnownIssue,
-			endpointDiskFreeBytes,
-			endpointDiskSizeBytes,
-			endpointDiskFreeInodes,
-			endpointWALDiskFreeBytes,
-			endpointWALDiskSizeBytes,
-		},
-		New: func(Deps) UpdateFunc { return updateStatus },
+		Metrics:          statusMetrics,
+		New:              func(Deps) UpdateFunc { return updateStatus },
 	}
 }
 

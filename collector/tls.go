@@ -4,19 +4,20 @@ package collector
 
 import (
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // Metrics exported by the tls collector.
 var (
-	certificateNotAfter = gauge(
+	tlsMetrics metricList
+
+	certificateNotAfter = tlsMetrics.gauge(
 		"certificate_not_after_timestamp_seconds",
 		"Unix time when the certificate expires. The role label is server, peer, client (the exporter's own), "+
 			"apiserver (kube-apiserver's client certificate), file (any other monitored file), or issuer (a CA). The "+
 			"url label is a client, peer, or file:// URL, and is empty for the exporter's own files.",
 		"role", "url", "subject",
 	)
-	certificateNotBefore = gauge(
+	certificateNotBefore = tlsMetrics.gauge(
 		"certificate_not_before_timestamp_seconds",
 		"Unix time when the certificate becomes valid. The labels match those of "+
 			certificateNotAfter.Name+".",
@@ -31,7 +32,7 @@ func tlsCollector() Spec {
 			"a failure), and files are read on every scrape.",
 		EnabledByDefault: true,
 		ObserveOptions:   etcd.WithCertificates,
-		Metrics:          []*metric.Definition{certificateNotAfter, certificateNotBefore},
+		Metrics:          tlsMetrics,
 		New:              func(Deps) UpdateFunc { return updateTLS },
 	}
 }

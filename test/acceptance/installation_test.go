@@ -104,8 +104,7 @@ func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
 
 	c.awaitRollout()
 	c.awaitQuery(`etcdops_backup_restore_drill_success == 1`)
-	objects := c.awaitQuery(`etcdops_backup_restore_drill_objects > 0`)
-	c.record("Prometheus has the drill's result, with %v objects", objects[0].Value)
+	c.record("Prometheus has the drill's result")
 
 	modes := c.root(2, `stat -c '%U %a' /var/backups/etcd /var/backups/etcd/*`)
 	if modes != "root 700\nroot 600\n" {

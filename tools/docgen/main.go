@@ -65,8 +65,8 @@ func render(configDir string) (map[string]string, error) {
 		"configuration.md": configuration,
 		"metrics.md": map[string]any{
 			"Collectors": collector.All(),
-			"Exporter":   collector.ExporterMetrics(),
-			"Process":    collector.ProcessMetrics(),
+			"Exporter":   collector.ExporterMetrics,
+			"Process":    collector.ProcessMetrics,
 			"Issues":     etcd.Issues(),
 			"Remediator": server.Metrics(),
 		},
