@@ -198,7 +198,7 @@ func (s *snapshot) write(ctx context.Context, dir *os.Root, name string, m etcd.
 			return fmt.Errorf("take a snapshot of %s: %w", m.DisplayName(), err)
 		}
 
-		if m.ReportsAlarm(etcd.AlarmCorrupt) {
+		if len(m.CorruptMembers()) > 0 {
 			s.warn("corrupt", "the CORRUPT alarm is raised, so this member may have the wrong data")
 		}
 		step.File = file

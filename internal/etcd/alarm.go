@@ -68,20 +68,16 @@ func (o *Observation) currentAlarms() (alarms []Alarm, err error) {
 	return alarms, err
 }
 
-// ReportsAlarm reports whether the member's own Status includes an alarm of the given type, which may be out of date.
-func (e *EndpointState) ReportsAlarm(alarmType string) bool {
-	return slices.ContainsFunc(e.Status.Errors, func(text string) bool {
-		alarm, _ := parseAlarm(text)
-		return alarm.Type == alarmType
-	})
-}
-
-// isCorrupt reports whether the member's Status includes a CORRUPT alarm for that same member.
-func (e *EndpointState) isCorrupt() bool {
-	return slices.ContainsFunc(e.Status.Errors, func(text string) bool {
-		alarm, _ := parseAlarm(text)
-		return alarm == Alarm{MemberID: e.Status.MemberID, Type: AlarmCorrupt}
-	})
+// CorruptMembers returns the IDs of the members that have a CORRUPT alarm according to this member's own Status,
+// which may be out of date.
+func (e *EndpointState) CorruptMembers() []uint64 {
+	var ids []uint64
+	for _, text := range e.Status.Errors {
+		if alarm, _ := parseAlarm(text); alarm.Type == AlarmCorrupt {
+			ids = append(ids, alarm.MemberID)
+		}
+	}
+	return ids
 }
 
 // parseAlarm parses an element of Status.Errors. ok is false if the text does not describe an alarm.

@@ -44,6 +44,8 @@ func (e *EndpointState) Serves(readErr error) Condition {
 	switch {
 	case e.Up() && readErr == nil:
 		return Condition{Status: True}
+	case errors.Is(cmp.Or(e.StatusErr, readErr), rpctypes.ErrUserEmpty):
+		return Condition{Status: Unknown, Reason: errNeedsUser.Error()}
 	case e.StateUnknown():
 		return Condition{Status: Unknown, Reason: fmt.Sprintf("cannot connect (%s): %v", e.FailureReason, e.StatusErr)}
 	case e.doubt != "":
@@ -51,7 +53,7 @@ func (e *EndpointState) Serves(readErr error) Condition {
 	case !e.Up():
 		return Condition{Status: False, Reason: fmt.Sprintf("not responding (%s): %v", e.FailureReason, e.StatusErr)}
 	case isAuthError(readErr): // before 3.4.42 and 3.5.28, etcd requires a user for reads but not for Status
-		return Condition{Status: Unknown, Reason: fmt.Sprintf("%v: %v", errNeedsUser, readErr)}
+		return Condition{Status: Unknown, Reason: fmt.Sprintf("cannot log in: %v", readErr)}
 	default:
 		return Condition{Status: False, Reason: fmt.Sprintf("read failed: %v", readErr)}
 	}
@@ -208,6 +210,7 @@ func (o *Observation) Survivors() []MemberState {
 func (o *Observation) MembersForReads() []MemberState {
 	isCurrent := func(m MemberState) bool { return m.ReadErr == nil && m.DivergedRevisions == 0 }
 	isFollower := func(m MemberState) bool { return m.Status.Leader != m.ID }
+	isCorrupt := func(m MemberState) bool { return slices.Contains(m.CorruptMembers(), m.ID) }
 
 	// Start from the endpoints, because a member list is not always available. Learners, for example, return none.
 	var members []MemberState
@@ -232,7 +235,7 @@ func (o *Observation) MembersForReads() []MemberState {
 		return cmp.Or(
 			trueFirst(isCurrent(a), isCurrent(b)),
 			cmp.Compare(b.Status.Revision, a.Status.Revision),
-			trueFirst(!a.isCorrupt(), !b.isCorrupt()),
+			trueFirst(!isCorrupt(a), !isCorrupt(b)),
 			trueFirst(!a.Status.Learner, !b.Status.Learner),
 			cmp.Compare(b.Status.RaftAppliedIndex, a.Status.RaftAppliedIndex),
 		)

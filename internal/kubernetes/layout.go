@@ -41,11 +41,6 @@ var (
 	defaultEventsPrefix = regexp.MustCompile(`^/(registry|kubernetes\.io)/events/([^/]+/)?$`)
 )
 
-// DefaultRoots returns kube-apiserver's default roots on Kubernetes and on OpenShift.
-func DefaultRoots() []string {
-	return []string{DefaultRoot, OpenShiftRoot}
-}
-
 // IsKnownRoot reports whether prefix is the default root of a Kubernetes or OpenShift API server.
 func IsKnownRoot(prefix string) bool {
 	return prefix == DefaultRoot || prefix == OpenShiftRoot || prefix == openShiftAPIRoot
@@ -77,7 +72,7 @@ func IsEventsPrefix(prefix string) bool {
 	return eventsPrefix.MatchString(prefix)
 }
 
-// HoldsOnlyEvents reports whether prefix is an events prefix under one of the DefaultRoots. In any
+// HoldsOnlyEvents reports whether prefix is an events prefix under a default root. In any
 // other prefix, "events" could be the name of a namespace, as in /registry/secrets/events/.
 func HoldsOnlyEvents(prefix string) bool {
 	return defaultEventsPrefix.MatchString(prefix)

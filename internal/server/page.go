@@ -56,6 +56,8 @@ type clusterView struct {
 	*status.Report
 	Labels    map[string]string
 	ScrapedAt time.Time // zero before the first scrape
+
+	last *etcd.Observation
 }
 
 // stateCount is the number of clusters in a given state.
@@ -149,6 +151,7 @@ func viewOf(c cluster, now time.Time) clusterView {
 	if last := c.monitor.last.Load(); last != nil {
 		v.Report = status.New(c.monitor.config, *last, now)
 		v.ScrapedAt = last.At
+		v.last = last.Observation
 		if now.Sub(last.At) > maxScrapeAge {
 			p := v.AddUnknown("The page is out of date", "the last complete scrape was %s", display.Ago(last.At, now))
 			p.NextStep = `Check that Prometheus scrapes the cluster, or click "Scrape now" and reload the page.`
@@ -160,24 +163,12 @@ func viewOf(c cluster, now time.Time) clusterView {
 	return v
 }
 
-// Voters returns the number of voters and how many of them are known to be healthy, such as "2 of 3".
+// Voters returns how many of the voters are healthy, such as "2 of 3", or "unknown" unless all could be checked.
 func (v clusterView) Voters() string {
-	var voters, healthy int
-	for _, m := range v.Members {
-		if m.Learner {
-			continue
-		}
-
-		voters++
-		if m.Healthy.Status == etcd.True {
-			healthy++
-		}
-	}
-
-	if voters == 0 {
+	if v.FailureTolerance == nil {
 		return "unknown"
 	}
-	return fmt.Sprintf("%d of %d", healthy, voters)
+	return fmt.Sprintf("%d of %d", len(v.last.HealthyVoters()), len(v.last.Voters()))
 }
 
 // LargestDatabase returns the response with the largest database, or nil if all endpoints are down.

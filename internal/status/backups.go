@@ -11,6 +11,7 @@ import (
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
@@ -25,6 +26,13 @@ type Store struct {
 	Drill           *Drill    `json:"restore_drill,omitempty"`
 
 	Usage *usage.Usage `json:"-"` // of the newest valid snapshot, or nil; contains parts of keys
+}
+
+// LargestResources returns the Kubernetes resources that take up the most space in the newest valid snapshot. It
+// leaves out the keys of other applications, which may be private.
+func (s Store) LargestResources(n int) []usage.Row {
+	groups, _, _ := s.Usage.Groups(kubernetes.DefaultRoot, n)
+	return groups
 }
 
 // File is a backup in a store.

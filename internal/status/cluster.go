@@ -151,6 +151,8 @@ func (r *Report) addEndpoint(o *etcd.Observation, e etcd.EndpointState) {
 	switch health := e.Serves(nil); {
 	case e.Up() && !isListed && len(o.Members) > 0:
 		r.AddUnknown(summaryUnchecked, "%s: its member %s is not in the member list", e.URL, endpoint.Status.MemberID)
+	case e.Up() && e.MemberListErr != nil && !e.Status.Learner: // learners reject the request
+		r.AddUnknown(summaryUnchecked, "%s: %v", e.URL, e.MemberListErr)
 	case e.Up() || representsMember:
 	case health.Status == etcd.False && len(o.Members) == 0:
 		r.add(Warning, "EtcdMemberDown", summaryMemberDown, "%s: %s", e.URL, health.Reason)

@@ -83,8 +83,15 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, source string) 
 	timer := time.AfterFunc(o.Timeout, cancel)
 	defer timer.Stop()
 
-	observeTimeout := min(o.ScrapeTimeout, o.Timeout/2) // leave time to check the keys and backups
-	observation := observe(inspectCtx, cluster, observeTimeout, len(stores) > 0)
+	options := etcd.WithCertificates | etcd.WithDisks | etcd.WithCompactRevision | etcd.WithAllRevisions
+	if len(stores) > 0 {
+		// When a backup is compared with the cluster, the members' start times can reveal a restore.
+		options |= etcd.WithProcessInfo
+	}
+
+	observeCtx, cancelObserve := context.WithTimeout(inspectCtx, min(o.ScrapeTimeout, o.Timeout/2)) // leave time for the rest
+	defer cancelObserve()
+	observation := cluster.Observe(observeCtx, options)
 	storesChecked := checkStores(inspectCtx, stores, observation)
 
 	// The other collectors add nothing to the observation, or would take too long.
@@ -124,19 +131,6 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, source string) 
 			"etcd_exporter status --help lists the TLS flags."
 	}
 	return r, context.Cause(ctx)
-}
-
-// observe queries the cluster for everything that a report needs, giving up after timeout.
-func observe(ctx context.Context, cluster *etcd.Cluster, timeout time.Duration, hasBackups bool) *etcd.Observation {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-
-	options := etcd.WithCertificates | etcd.WithDisks | etcd.WithCompactRevision | etcd.WithAllRevisions
-	if hasBackups {
-		// When a backup is compared with the cluster, the members' start times can reveal a restore.
-		options |= etcd.WithProcessInfo
-	}
-	return cluster.Observe(ctx, options)
 }
 
 // checkStores lists and verifies the stores in the background. It closes the channel when all have finished.

@@ -53,7 +53,7 @@ var firstSteps = map[string]string{
 	"EtcdCertificateExpiring": "Renew the certificate, keeping the same names. Replacing a CA takes several steps.",
 	"EtcdBackupStale":         "Check the store and the backup or restore drill job, then rerun the job.",
 	"EtcdBackupInvalid":       "Keep the older backups. Take a new one from another member, and verify it.",
-	"EtcdMonitoringDegraded":  "Fix the setting or permission mentioned in the error.",
+	"EtcdMonitoringDegraded":  "Check the settings, credentials, and network access on this host. The cluster may be fine.",
 }
 
 // add records a problem with one formatted detail and updates the cluster's state. Problems with the same summary

@@ -7,7 +7,6 @@ import (
 	"io"
 	"regexp"
 	"runtime"
-	"slices"
 
 	"github.com/prometheus/common/version"
 	"golang.org/x/sync/errgroup"
@@ -124,7 +123,7 @@ func publicKeyCount(c KeyCount) KeyCount {
 
 	// Group names are resource names only under the default Kubernetes prefixes. Elsewhere, even
 	// "secrets" may be a private name, such as a namespace.
-	hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
+	hasResources := kubernetes.IsKnownRoot(c.Prefix)
 	for _, g := range c.Groups {
 		group := GroupCount{Name: redacted, Keys: g.Keys}
 		if hasResources {

@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -112,6 +113,11 @@ func TestReportKeyNames(t *testing.T) {
 	// Without authentication, the exporter may read all keys.
 	report := runExporter(t, "report", "--etcd.endpoints="+l.Endpoints()[0], longScrapeTimeout)
 	must(t, report.has(0), containsNone(report.stdout, "PRIVATE"))
+
+	// The status page names only the resources under /registry/, like the metrics.
+	e := startExporter(t, "--etcd.endpoints="+l.Endpoints()[0], "--backup.path="+dir)
+	await(t, "the snapshot is read", func() error { return e.get(t, "/").has(http.StatusOK, "Largest resources") })
+	check(t, e.hides(t, "sessions"))
 
 	must(t, l.EnableAuth(t.Context(), rootPassword, lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"}))
 	write(t, filepath.Join(dir, "password"), firstPassword)
