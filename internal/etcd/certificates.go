@@ -55,7 +55,7 @@ func (c *Cluster) readCertificates(ctx context.Context, o *Observation) ([]Certi
 		all = appendChain(all, "client", "", c.secrets.clientChain)
 		all = appendChain(all, RoleIssuer, "", c.secrets.cas)
 	}
-	errs = append(errs, c.secretsErr) // the previous credentials still work, but a renewal would be missed
+	secretsErr := c.secretsErr // the previous credentials still work, but a renewal would be missed
 	c.mu.Unlock()
 
 	for i, file := range files {
@@ -63,7 +63,7 @@ func (c *Cluster) readCertificates(ctx context.Context, o *Observation) ([]Certi
 	}
 
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-	return all, errors.Join(errs...)
+	return all, errors.Join(secretsErr, errors.Join(errs...))
 }
 
 // readCertificateFile returns the certificates in a PEM file. Errors include the file name but never the contents.

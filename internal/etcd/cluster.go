@@ -52,7 +52,7 @@ type outcome struct {
 // NewCluster returns a cluster with the configured endpoints. It does not connect yet. If a certificate or
 // password file is invalid, the error is logged and requests fail until the file is fixed.
 //
-//nolint:contextcheck // disk.Timeout limits how long reading the files takes
+//nolint:contextcheck,nolintlint // disk.Timeout limits how long reading the files takes
 func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 	c := &Cluster{
 		cfg:              cfg,
