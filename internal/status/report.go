@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package status judges an etcd cluster from a single scrape. A Report holds the facts, the problems, and the
+// Package status diagnoses an etcd cluster from a single scrape. A Report holds the facts, the problems, and the
 // verdict. The status page, both formats of the status command, and the report command are views of it.
 //
 // The problems correspond to the alerts that need no history, with their default thresholds.
@@ -113,7 +113,7 @@ type Certificate struct {
 	NotAfter  time.Time `json:"not_after"`
 }
 
-// New judges the result of a scrape of the cluster that cfg describes. It does no I/O.
+// New diagnoses the result of a scrape of the cluster that cfg describes. It does no I/O.
 func New(cfg config.Cluster, result collector.Result, now time.Time) *Report {
 	o := result.Observation
 	r := &Report{
