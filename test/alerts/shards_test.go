@@ -107,11 +107,10 @@ func startFleet(t *testing.T, clusters int) *fleet {
 func (f *fleet) clusterFile(name string) string { return filepath.Join(f.dir, name+".yml") }
 
 func (f *fleet) writeCluster(name, certFile string) {
-	const file = `clusters:
-  - name: %s
-    labels: {team: a}
-    endpoints: [%s]
-    tls: {ca_file: %q, cert_file: %q, key_file: %q}
+	const file = `name: %s
+labels: {team: a}
+endpoints: [%s]
+tls: {ca_file: %q, cert_file: %q, key_file: %q}
 `
 
 	endpoints := strings.Join(f.etcd.Endpoints(), ", ")

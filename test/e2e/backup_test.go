@@ -109,7 +109,7 @@ func TestSnapshots(t *testing.T) {
 				`backup_group_bytes{prefix="/registry/",group="__other__"} 0`,
 			)
 			e.awaitSeries(t, "the snapshot is verified", "/metrics", want...)
-			check(t, e.get(t, "/").has(http.StatusOK, "Largest key groups in", "<bdi>events</bdi>"))
+			check(t, e.get(t, "/").has(http.StatusOK, "Largest resources in", "<bdi>events</bdi>"))
 
 			// Each etcd version responds differently to a TLS handshake on a plaintext port.
 			check(t, e.scrape(t, "/metrics").down(wrongScheme, "tls"))
