@@ -108,10 +108,10 @@ var (
 			"reported instead.",
 		"store",
 	)
-	backupUnverifiedTimestamp = backupMetrics.gauge(
-		"backup_unverified_timestamp_seconds",
-		"Unix time of the newest snapshot that is accepted without full verification, for example because "+
-			"verification is disabled. Absent unless it is newer than the last valid snapshot.",
+	backupAcceptedTimestamp = backupMetrics.gauge(
+		"backup_accepted_timestamp_seconds",
+		"Unix time of the newest snapshot that counts as a backup. It is either valid or accepted without full "+
+			"verification, for example because verification is disabled.",
 		"store",
 	)
 	drillInterval = backupMetrics.gauge(
@@ -233,11 +233,17 @@ func addStore(out *Output, store backup.Config, status backup.StoreStatus) error
 	if status.Newest != nil {
 		addNewestFile(out, store.Name, status.Newest)
 	}
+
+	var accepted float64
 	if status.NewestValid != nil {
-		out.Add(backupValidTimestamp, unixSeconds(status.NewestValid.Comparison.DataTime), store.Name)
+		accepted = unixSeconds(status.NewestValid.Comparison.DataTime)
+		out.Add(backupValidTimestamp, accepted, store.Name)
 	}
 	if status.NewestUnverified != nil {
-		out.Add(backupUnverifiedTimestamp, unixSeconds(status.NewestUnverified.Time), store.Name)
+		accepted = max(accepted, unixSeconds(status.NewestUnverified.Time))
+	}
+	if status.NewestValid != nil || status.NewestUnverified != nil {
+		out.Add(backupAcceptedTimestamp, accepted, store.Name)
 	}
 
 	if store.DrillResultFile != "" {

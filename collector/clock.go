@@ -17,16 +17,14 @@ import (
 var (
 	clockMetrics metricList
 
-	endpointClockSkew = clockMetrics.gauge(
+	endpointClockSkew = clockMetrics.endpointGauge(
 		"endpoint_clock_skew_seconds",
 		"Estimated difference between the member's clock and the exporter's clock, in seconds. It is positive "+
 			"if the member is ahead. Absent if the client port serves only gRPC and metrics_urls has no entry for it.",
-		"url",
 	)
-	endpointClockSkewError = clockMetrics.gauge(
+	endpointClockSkewError = clockMetrics.endpointGauge(
 		"endpoint_clock_skew_error_seconds",
 		"Maximum error of the clock skew estimate, in seconds.",
-		"url",
 	)
 )
 
@@ -128,7 +126,12 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 	// Wait briefly for new endpoints so that even their first scrape can include an estimate.
 	var errs []error
 	deadline := time.Now().Add(clockReadyTimeout)
-	for url, m := range c.members {
+	for _, e := range o.Endpoints {
+		m := c.members[e.URL]
+		if m == nil {
+			continue
+		}
+
 		select {
 		case <-m.ready:
 		case <-time.After(time.Until(deadline)):
@@ -136,10 +139,10 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 
 		switch estimate, err := m.Estimate(); {
 		case err == nil:
-			out.Add(endpointClockSkew, estimate.Skew.Seconds(), url)
-			out.Add(endpointClockSkewError, estimate.MaxError.Seconds(), url)
+			out.addEndpoint(endpointClockSkew, estimate.Skew.Seconds(), e.Endpoint)
+			out.addEndpoint(endpointClockSkewError, estimate.MaxError.Seconds(), e.Endpoint)
 		case !errors.Is(err, ErrPending) && !errors.Is(err, etcd.ErrNoHTTP):
-			errs = append(errs, fmt.Errorf("%s: %w", url, err))
+			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -99,6 +99,11 @@ func (l *metricList) gauge(name, help string, labels ...string) *metric.Definiti
 	return l.add(metric.Gauge, name, help, labels...)
 }
 
+// endpointGauge defines a gauge whose first labels are url and member. See Output.addEndpoint.
+func (l *metricList) endpointGauge(name, help string, labels ...string) *metric.Definition {
+	return l.gauge(name, help, append([]string{"url", "member"}, labels...)...)
+}
+
 func (l *metricList) add(metricType metric.Type, name, help string, labels ...string) *metric.Definition {
 	m := metric.Define(metricType, Namespace+"_"+name, help, labels...)
 	*l = append(*l, m)

@@ -13,18 +13,18 @@ import (
 var (
 	healthMetrics metricList
 
-	endpointHealthy = healthMetrics.gauge(
+	endpointHealthy = healthMetrics.endpointGauge(
 		"endpoint_healthy",
 		"Whether the endpoint responded in time to a read of the probe key, even if permission was denied. The "+
 			"check label is linearizable_read (requires a quorum; skipped for learners) or serializable_read (local "+
 			"to the member). Absent if the exporter cannot connect or log in, which says nothing about the member.",
-		"url", "check",
+		"check",
 	)
-	endpointCheckDuration = healthMetrics.gauge(
+	endpointCheckDuration = healthMetrics.endpointGauge(
 		"endpoint_check_duration_seconds",
 		"Duration of the health check read in seconds, whether or not it succeeded. Absent if the endpoint is "+
 			"down.",
-		"url", "check",
+		"check",
 	)
 )
 
@@ -48,9 +48,9 @@ func updateHealth(o *etcd.Observation, out *Output) error {
 	var errs []error
 	for _, e := range o.Endpoints {
 		add := func(check string, took time.Duration, err error) {
-			out.AddCondition(endpointHealthy, e.Serves(err), e.URL, check)
+			out.AddCondition(endpointHealthy, e.Serves(err), e.URL, e.MemberLabel(), check)
 			if e.Up() {
-				out.Add(endpointCheckDuration, took.Seconds(), e.URL, check)
+				out.addEndpoint(endpointCheckDuration, took.Seconds(), e.Endpoint, check)
 			}
 		}
 

@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
@@ -73,6 +74,8 @@ const (
 	scanDelayFactor = 100
 	// maxScanDelay caps the delay that results from scanDelayFactor.
 	maxScanDelay = 15 * time.Minute
+	// maxCountAge is the age at which a count is a failure, unless the configured interval explains it.
+	maxCountAge = 30 * time.Minute
 	// maxIdleScans is how many scan intervals may pass without a scrape before scanning stops.
 	maxIdleScans = 10
 	// scanSlotTimeout is how long a hung request can delay the scans of other prefixes.
@@ -254,6 +257,10 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	out.Add(keyspaceGroupKeys, float64(c.LeafKeys), prefix, leafGroup)
 	for _, g := range c.Groups {
 		out.Add(keyspaceGroupKeys, float64(g.Keys), prefix, keyspace.Label(g.Name))
+	}
+
+	if age := time.Since(c.FinishedAt); c.Err == nil && age > max(maxCountAge, 2*k.Interval) {
+		return fmt.Errorf("the keys under %s were last counted %s ago", prefix, display.Duration(age))
 	}
 	return c.Err
 }

@@ -21,21 +21,11 @@ var (
 			"list has been received.",
 		"role",
 	)
-	clusterMembersUnstarted = membersMetrics.gauge(
-		"cluster_members_unstarted",
-		"Number of members that were added but have never started. An unstarted voter counts toward the "+
-			"quorum size but cannot vote.",
-	)
 	memberInfo = membersMetrics.gauge(
 		"member_info",
 		"Information from the member list, with a constant value of 1. URLs are separated by commas, and the "+
-			"learner label is true or false.",
+			"learner label is true or false. The member label is empty until the member has started for the first time.",
 		"member_id", "member", "peer_urls", "client_urls", "learner",
-	)
-	memberStarted = membersMetrics.gauge(
-		"member_started",
-		"Whether the member has started at least once, which is when etcd publishes its name.",
-		"member_id", "member",
 	)
 	memberHealthy = membersMetrics.gauge(
 		"member_healthy",
@@ -50,11 +40,6 @@ var (
 			"entries. A value above 0 means that the member has different data. Lag does not count. Absent unless "+
 			"this member and at least one other are responding.",
 		"member_id", "member",
-	)
-	clusterVotersHealthy = membersMetrics.gauge(
-		"cluster_voters_healthy",
-		"Number of voters that are known to be healthy. Absent if the number is below the quorum size although "+
-			"quorum is not known to be lost.",
 	)
 	clusterQuorumSize = membersMetrics.gauge(
 		"cluster_quorum_size",
@@ -71,29 +56,12 @@ var (
 		"Number of voters that can fail before quorum is lost (healthy voters minus the quorum size). "+
 			"Absent if this exporter cannot check every voter.",
 	)
-	clusterHasLeader = membersMetrics.gauge(
-		"cluster_has_leader",
-		"Whether the cluster has a leader. Absent if no voter reports a leader but quorum is not known to be lost.",
-	)
-	clusterViews = membersMetrics.gauge(
-		"cluster_views",
-		"Number of distinct values that the responding voters report for the property in the \"of\" label "+
-			"(membership, leader, or cluster_id). A value above 1 means that the voters disagree.",
-		"of",
-	)
-	endpointView = membersMetrics.gauge(
+	endpointView = membersMetrics.endpointGauge(
 		"endpoint_view",
 		"Checksum of the value that a voter reports for the property in the \"of\" label (membership, leader, or "+
-			"cluster_id). Voters that agree have the same checksum.",
-		"url", "of",
-	)
-	clusterEndpointsUnlisted = membersMetrics.gauge(
-		"cluster_endpoints_unlisted",
-		"Number of endpoints served by a member that is not in the member list.",
-	)
-	clusterMembersUnmonitored = membersMetrics.gauge(
-		"cluster_members_unmonitored",
-		"Number of started members for which this exporter has no endpoint.",
+			"cluster_id). Voters that agree have the same checksum. Absent for a voter without a leader, whose "+
+			"view may be out of date.",
+		"of",
 	)
 )
 
@@ -110,10 +78,13 @@ func membersCollector() Spec {
 func updateMembers(o *etcd.Observation, out *Output) error {
 	if len(o.Members) > 0 {
 		addMembers(o, out)
-		addUnlistedEndpoints(o, out)
 	}
-	addQuorum(o, out)
 	addViews(o, out)
+
+	out.AddCondition(clusterHasQuorum, o.HasQuorum())
+	if tolerance, ok := o.FailureTolerance(); ok {
+		out.Add(clusterFailureTolerance, float64(tolerance))
+	}
 
 	var errs []error
 	for _, e := range o.Endpoints {
@@ -129,20 +100,12 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 func addMembers(o *etcd.Observation, out *Output) {
 	canCompare := len(o.ReachableMembers()) > 1
 
-	var learners, unstarted, unmonitored int
+	var learners int
 	for _, m := range o.Members {
 		id := etcd.FormatID(m.ID)
 		peerURLs := strings.Join(m.PeerURLs, ",")
 		clientURLs := strings.Join(m.ClientURLs, ",")
 		out.Add(memberInfo, 1, id, m.Name, peerURLs, clientURLs, strconv.FormatBool(m.Learner))
-		out.AddBool(memberStarted, m.Started(), id, m.Name)
-
-		switch {
-		case !m.Started():
-			unstarted++
-		case m.URL == "":
-			unmonitored++
-		}
 
 		if m.Up() && canCompare {
 			out.Add(memberDivergedRevisions, float64(m.DivergedRevisions), id, m.Name)
@@ -158,43 +121,17 @@ func addMembers(o *etcd.Observation, out *Output) {
 	out.Add(clusterMembers, float64(voters), "voter")
 	out.Add(clusterMembers, float64(learners), "learner")
 	out.Add(clusterQuorumSize, float64(etcd.QuorumSize(voters)))
-	out.Add(clusterMembersUnstarted, float64(unstarted))
-	out.Add(clusterMembersUnmonitored, float64(unmonitored))
-}
-
-func addUnlistedEndpoints(o *etcd.Observation, out *Output) {
-	unlisted := 0
-	for _, e := range o.Endpoints {
-		if _, listed := o.Member(e.Status.MemberID); e.Up() && !listed {
-			unlisted++
-		}
-	}
-	out.Add(clusterEndpointsUnlisted, float64(unlisted))
-}
-
-func addQuorum(o *etcd.Observation, out *Output) {
-	quorum := o.HasQuorum()
-	out.AddCondition(clusterHasQuorum, quorum)
-	out.AddCondition(clusterHasLeader, o.HasLeader())
-	if tolerance, ok := o.FailureTolerance(); ok {
-		out.Add(clusterFailureTolerance, float64(tolerance))
-	}
-
-	// A count that leaves out voters that cannot be checked must not look like a lost quorum.
-	healthy := len(o.HealthyVoters())
-	if healthy >= etcd.QuorumSize(len(o.Voters())) || quorum.Status == etcd.False {
-		out.Add(clusterVotersHealthy, float64(healthy))
-	}
 }
 
 // addViews adds the metrics that show whether the voters agree with each other.
 func addViews(o *etcd.Observation, out *Output) {
 	for _, property := range []string{etcd.ViewMembership, etcd.ViewLeader, etcd.ViewClusterID} {
-		for url, view := range o.Views(property) {
-			checksum := crc32.ChecksumIEEE([]byte(view))
-			out.Add(endpointView, float64(checksum), url, property)
+		views := o.Views(property)
+		for _, e := range o.Endpoints {
+			if view, ok := views[e.URL]; ok && e.Status.Leader != 0 {
+				checksum := crc32.ChecksumIEEE([]byte(view))
+				out.addEndpoint(endpointView, float64(checksum), e.Endpoint, property)
+			}
 		}
-
-		out.Add(clusterViews, float64(len(o.DistinctViews(property))), property)
 	}
 }

@@ -55,6 +55,11 @@ func (out *Output) Add(m *metric.Definition, value float64, labelValues ...strin
 	out.samples = append(out.samples, m.Sample(value, labelValues...))
 }
 
+// addEndpoint adds a sample of a metric that was defined with endpointGauge.
+func (out *Output) addEndpoint(m *metric.Definition, value float64, e etcd.Endpoint, labelValues ...string) {
+	out.Add(m, value, append([]string{e.URL, e.MemberLabel()}, labelValues...)...)
+}
+
 // AddBool adds 1 for true and 0 for false.
 func (out *Output) AddBool(m *metric.Definition, value bool, labelValues ...string) {
 	out.Add(m, metric.Bool(value), labelValues...)
@@ -81,8 +86,8 @@ func (s samples) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-// gather groups the samples into sorted metric families.
-func (s samples) gather() ([]*dto.MetricFamily, error) {
+// Gather implements prometheus.Gatherer. It groups the samples into sorted metric families.
+func (s samples) Gather() ([]*dto.MetricFamily, error) {
 	registry := prometheus.NewRegistry()
 	if err := registry.Register(s); err != nil {
 		return nil, err

@@ -169,7 +169,7 @@ func (s *Scraper) Scrape(ctx context.Context, only []string, timeout time.Durati
 	if err != nil || result == nil {
 		return nil, err
 	}
-	return result.gather()
+	return result.Gather()
 }
 
 // sharedScrape lets identical concurrent scrapes share one observation. The observation continues
@@ -246,7 +246,7 @@ func isSelected(name string, only []string) bool {
 
 // failedScrapeSamples returns the result of a scrape that could not observe the cluster.
 func failedScrapeSamples() samples {
-	return samples{collectorSuccess.Sample(0, requestsCollector)}
+	return samples{collectorSuccess.Sample(0, requestsCollector), exporterProblem.Sample(1, "busy", "", "", "")}
 }
 
 // Collect runs all enabled collectors on an existing observation, which starts their background jobs.
@@ -270,6 +270,7 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) *Output {
 		}
 	}
 
+	addProblems(out)
 	out.Add(collectorDuration, o.Took.Seconds(), requestsCollector)
 	for call, count := range o.RPCErrors {
 		out.Add(rpcErrors, float64(count), call.Method, call.Code)
@@ -293,6 +294,10 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	err := recoverPanic(func() error { return update(o, out) })
 	s.logStateChange(c.Name, err)
 
+	// Without a quorum, collectors fail through no fault of the exporter.
+	if err != nil && o.HasQuorum().Status != etcd.False && len(o.Survivors()) == 0 {
+		out.Add(exporterProblem, 1, "collector", "", "", c.Name)
+	}
 	out.AddBool(collectorSuccess, err == nil, c.Name)
 	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
 }

@@ -7,115 +7,90 @@ import (
 	"slices"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
 // Metrics exported by the status collector.
 var (
 	statusMetrics metricList
 
-	endpointUp = statusMetrics.gauge(
+	endpointUp = statusMetrics.endpointGauge(
 		"endpoint_up",
-		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known "+
-			"endpoint.",
-		"url",
+		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known endpoint. "+
+			"On all endpoint metrics, the member label is the member's name, even while the member is down, or "+
+			"the endpoint's host:port if the name has never been known.",
 	)
-	endpointInfo = statusMetrics.gauge(
+	endpointInfo = statusMetrics.endpointGauge(
 		"endpoint_info",
 		"Information about the member that serves the endpoint, with a constant value of 1. IDs are "+
 			"hexadecimal, as in etcdctl. The storage_version label is empty before etcd 3.6.",
-		"url", "member", "member_id", "cluster_id", "version", "storage_version",
+		"member_id", "cluster_id", "version", "storage_version",
 	)
-	endpointDBSizeBytes = statusMetrics.gauge(
+	endpointDBSizeBytes = statusMetrics.endpointGauge(
 		"endpoint_db_size_bytes",
 		"Size of the database file in bytes, including free pages.",
-		"url",
 	)
-	endpointDBInUseBytes = statusMetrics.gauge(
+	endpointDBInUseBytes = statusMetrics.endpointGauge(
 		"endpoint_db_in_use_bytes",
 		"Size of the database in bytes, excluding the free pages that a defragmentation would reclaim.",
-		"url",
 	)
-	endpointDBQuotaBytes = statusMetrics.gauge(
+	endpointDBQuotaBytes = statusMetrics.endpointGauge(
 		"endpoint_db_quota_bytes",
 		"Database size in bytes at which etcd raises the NOSPACE alarm. Absent if the quota is disabled. "+
 			"Before etcd 3.6, this requires access to the member's /metrics.",
-		"url",
 	)
-	endpointIsLeader = statusMetrics.gauge(
+	endpointIsLeader = statusMetrics.endpointGauge(
 		"endpoint_is_leader",
 		"Whether the member is the leader.",
-		"url",
 	)
-	endpointHasLeader = statusMetrics.gauge(
+	endpointHasLeader = statusMetrics.endpointGauge(
 		"endpoint_has_leader",
 		"Whether the member reports that the cluster has a leader.",
-		"url",
 	)
-	endpointIsLearner = statusMetrics.gauge(
-		"endpoint_is_learner",
-		"Whether the member is a learner (a non-voting member).",
-		"url",
-	)
-	endpointRaftTerm = statusMetrics.gauge(
+	endpointRaftTerm = statusMetrics.endpointGauge(
 		"endpoint_raft_term",
 		"Current raft term of the member.",
-		"url",
 	)
-	endpointRaftIndex = statusMetrics.gauge(
+	endpointRaftIndex = statusMetrics.endpointGauge(
 		"endpoint_raft_index",
 		"Highest raft index that the member knows to be committed.",
-		"url",
 	)
-	endpointRaftAppliedIndex = statusMetrics.gauge(
+	endpointRaftAppliedIndex = statusMetrics.endpointGauge(
 		"endpoint_raft_applied_index",
 		"Highest raft index that the member has applied.",
-		"url",
 	)
-	endpointRevision = statusMetrics.gauge(
+	endpointRevision = statusMetrics.endpointGauge(
 		"endpoint_revision",
 		"Current keyspace revision of the member.",
-		"url",
 	)
-	endpointFailure = statusMetrics.gauge(
+	endpointFailure = statusMetrics.endpointGauge(
 		"endpoint_failure",
 		"Reason that the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
 			"defragmenting, tls, auth, dns, not_etcd (a metrics port, another service, or an emulator such as kine), or other.",
-		"url", "reason",
+		"reason",
 	)
-	endpointKnownIssue = statusMetrics.gauge(
+	endpointKnownIssue = statusMetrics.endpointGauge(
 		"endpoint_known_issue",
 		"Known issue in the member's etcd version that a patch release fixes, with a constant value of 1. The "+
 			"issue label is an etcd issue number, CVE ID, or GHSA ID. The severity label is critical or warning.",
-		"url", "issue", "severity",
+		"issue", "severity",
 	)
-	endpointDiskFreeBytes = statusMetrics.gauge(
+	endpointDiskFreeBytes = statusMetrics.endpointGauge(
 		"endpoint_disk_free_bytes",
-		"Free space on the file system that holds the member's data directory, in bytes. This metric requires "+
-			"a known data directory (see data_dirs) and is also exported while the member is down.",
-		"url",
+		"Free space on a file system that the member writes to, in bytes. The disk label is data (the data "+
+			"directory) or wal (the write-ahead log, if it is on another file system). This metric requires a known "+
+			"data directory (see data_dirs) and is also exported while the member is down.",
+		"disk",
 	)
-	endpointDiskSizeBytes = statusMetrics.gauge(
+	endpointDiskSizeBytes = statusMetrics.endpointGauge(
 		"endpoint_disk_size_bytes",
-		"Size of the file system that holds the member's data directory, in bytes.",
-		"url",
+		"Size of a file system that the member writes to, in bytes.",
+		"disk",
 	)
-	endpointDiskFreeInodes = statusMetrics.gauge(
+	endpointDiskFreeInodes = statusMetrics.endpointGauge(
 		"endpoint_disk_free_inodes",
-		"Number of free inodes on a file system that the member writes to. The disk label is data (the data "+
-			"directory) or wal (the write-ahead log). Absent if the file system has no inode limit.",
-		"url", "disk",
-	)
-	endpointWALDiskFreeBytes = statusMetrics.gauge(
-		"endpoint_wal_disk_free_bytes",
-		"Free space on the file system that holds the member's write-ahead log (wal_dirs, or member/wal by "+
-			"default), in bytes. Absent if the log shares a file system with the data directory.",
-		"url",
-	)
-	endpointWALDiskSizeBytes = statusMetrics.gauge(
-		"endpoint_wal_disk_size_bytes",
-		"Size of the file system that holds the member's write-ahead log, in bytes. Absent if the log shares "+
-			"a file system with the data directory.",
-		"url",
+		"Number of free inodes on a file system that the member writes to. Absent if the file system has no inode limit.",
+		"disk",
 	)
 )
 
@@ -135,17 +110,17 @@ func updateStatus(o *etcd.Observation, out *Output) error {
 	for _, e := range o.Endpoints {
 		// Export the disks even while the member is down, because a full disk may be the cause. Ignore errors
 		// in that case, since the directories may not exist.
-		addDisks(out, e.URL, e.Disks)
-		out.AddBool(endpointUp, e.Up(), e.URL)
+		addDisks(out, e.Endpoint, e.Disks)
+		out.addEndpoint(endpointUp, metric.Bool(e.Up()), e.Endpoint)
 		if !e.Up() {
-			out.Add(endpointFailure, 1, e.URL, string(e.FailureReason))
+			out.addEndpoint(endpointFailure, 1, e.Endpoint, string(e.FailureReason))
 			continue
 		}
 		errs = append(errs, e.DisksErr)
 
-		addStatus(out, e.URL, o.MemberName(e.Status.MemberID), e.Status)
+		addStatus(out, e.Endpoint, e.Status)
 		if e.Quota > 0 {
-			out.Add(endpointDBQuotaBytes, float64(e.Quota), e.URL)
+			out.addEndpoint(endpointDBQuotaBytes, float64(e.Quota), e.Endpoint)
 		}
 	}
 
@@ -159,41 +134,34 @@ func updateStatus(o *etcd.Observation, out *Output) error {
 
 var errUnknownQuota = errors.New("cannot read the quota from /metrics: if etcd serves its metrics on a separate URL, set metrics_urls")
 
-func addDisks(out *Output, url string, disks []etcd.Disk) {
+func addDisks(out *Output, e etcd.Endpoint, disks []etcd.Disk) {
 	for _, d := range disks {
-		if d.WAL {
-			out.Add(endpointWALDiskFreeBytes, float64(d.FreeBytes), url)
-			out.Add(endpointWALDiskSizeBytes, float64(d.TotalBytes), url)
-		} else {
-			out.Add(endpointDiskFreeBytes, float64(d.FreeBytes), url)
-			out.Add(endpointDiskSizeBytes, float64(d.TotalBytes), url)
-		}
-
+		out.addEndpoint(endpointDiskFreeBytes, float64(d.FreeBytes), e, d.Name())
+		out.addEndpoint(endpointDiskSizeBytes, float64(d.TotalBytes), e, d.Name())
 		if d.TotalInodes > 0 {
-			out.Add(endpointDiskFreeInodes, float64(d.FreeInodes), url, d.Name())
+			out.addEndpoint(endpointDiskFreeInodes, float64(d.FreeInodes), e, d.Name())
 		}
 	}
 }
 
 // addStatus adds the metrics from one Maintenance.Status response.
-func addStatus(out *Output, url, memberName string, s etcd.Status) {
+func addStatus(out *Output, e etcd.Endpoint, s etcd.Status) {
 	memberID := etcd.FormatID(s.MemberID)
 	clusterID := etcd.FormatID(s.ClusterID)
-	out.Add(endpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
+	out.addEndpoint(endpointInfo, 1, e, memberID, clusterID, s.Version, s.StorageVersion)
 	for _, issue := range etcd.KnownIssues(s.Version) {
-		out.Add(endpointKnownIssue, 1, url, issue.ID, issue.Severity)
+		out.addEndpoint(endpointKnownIssue, 1, e, issue.ID, issue.Severity)
 	}
 
-	out.Add(endpointDBSizeBytes, float64(s.DBSize), url)
-	out.Add(endpointDBInUseBytes, float64(s.DBInUse), url)
-	out.Add(endpointRevision, float64(s.Revision), url)
+	out.addEndpoint(endpointDBSizeBytes, float64(s.DBSize), e)
+	out.addEndpoint(endpointDBInUseBytes, float64(s.DBInUse), e)
+	out.addEndpoint(endpointRevision, float64(s.Revision), e)
 
 	hasLeader := s.Leader != 0
-	out.AddBool(endpointHasLeader, hasLeader, url)
-	out.AddBool(endpointIsLeader, hasLeader && s.Leader == s.MemberID, url)
-	out.AddBool(endpointIsLearner, s.Learner, url)
+	out.addEndpoint(endpointHasLeader, metric.Bool(hasLeader), e)
+	out.addEndpoint(endpointIsLeader, metric.Bool(hasLeader && s.Leader == s.MemberID), e)
 
-	out.Add(endpointRaftTerm, float64(s.RaftTerm), url)
-	out.Add(endpointRaftIndex, float64(s.RaftIndex), url)
-	out.Add(endpointRaftAppliedIndex, float64(s.RaftAppliedIndex), url)
+	out.addEndpoint(endpointRaftTerm, float64(s.RaftTerm), e)
+	out.addEndpoint(endpointRaftIndex, float64(s.RaftIndex), e)
+	out.addEndpoint(endpointRaftAppliedIndex, float64(s.RaftAppliedIndex), e)
 }

@@ -15,7 +15,7 @@ const usedLabels = `cluster instance job via
 	alarm check client_urls cluster_id code collector disk group issue learner member member_id method name of peer_urls
 	phase prefix reason resource role severity shard shards storage_version store subject url version
 	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
-	action alertname etcd_job host peer source`
+	action alertname host peer source`
 
 // validLabel matches Prometheus label names. It rejects a leading underscore to exclude internal labels.
 var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)

@@ -34,6 +34,7 @@ type Cluster struct {
 	// Results of earlier observations.
 	lastList         *MemberList               // nil until a member list has been received
 	lastMember       map[string]uint64         // ID of the member that last responded, by endpoint URL
+	memberNames      map[string]string         // the last known name, by endpoint URL
 	lastOutcome      map[string]outcome        // by endpoint URL
 	isLoadBalancer   map[string]bool           // different members have responded, by endpoint URL
 	revisionLeads    map[memberPair]int64      // the last result of compareRevisions
@@ -61,6 +62,7 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 		clients:          map[string]*Client{},
 		loggedRefusals:   map[string]bool{},
 		lastMember:       map[string]uint64{},
+		memberNames:      map[string]string{},
 		lastOutcome:      map[string]outcome{},
 		isLoadBalancer:   map[string]bool{},
 		errorCounts:      map[RPCErrorKey]uint64{},
@@ -81,10 +83,10 @@ func (c *Cluster) Endpoints() []Endpoint {
 
 	var all []Endpoint
 	for _, u := range c.cfg.Endpoints {
-		all = append(all, Endpoint{URL: u})
+		all = append(all, Endpoint{URL: u, memberName: c.memberNames[u]})
 	}
 	for _, u := range c.discovered {
-		all = append(all, Endpoint{URL: u, Discovered: true})
+		all = append(all, Endpoint{URL: u, Discovered: true, memberName: c.memberNames[u]})
 	}
 	return all
 }

@@ -3,6 +3,7 @@
 package etcd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -43,6 +44,7 @@ func (c *Cluster) discover(list *MemberList) {
 				c.logRefused(member.ID, advertised, err)
 			} else if endpoint != "" {
 				found = append(found, endpoint)
+				c.memberNames[endpoint] = cmp.Or(c.memberNames[endpoint], member.Name)
 			}
 		}
 	}
@@ -92,6 +94,7 @@ func (c *Cluster) removeEndpoint(endpoint string) {
 	c.clients[endpoint].Close()
 	delete(c.clients, endpoint)
 	delete(c.lastMember, endpoint)
+	delete(c.memberNames, endpoint)
 	delete(c.lastOutcome, endpoint)
 	delete(c.isLoadBalancer, endpoint)
 }

@@ -10,6 +10,7 @@
 package etcd
 
 import (
+	"cmp"
 	"net/url"
 	"strconv"
 	"time"
@@ -23,7 +24,12 @@ import (
 type Endpoint struct {
 	URL        string // without a trailing slash
 	Discovered bool   // learned from the member list, not configured
+	memberName string // name of the member that was last known to serve the URL
 }
+
+// MemberLabel returns the name of the endpoint's member, even while that member is down. If the name has never
+// been known, it returns the address.
+func (e Endpoint) MemberLabel() string { return cmp.Or(e.memberName, e.Address()) }
 
 // Address returns HOST:PORT, or the path of a Unix socket.
 func (e Endpoint) Address() string {

@@ -150,7 +150,7 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	return o
 }
 
-// deriveMembers records which member serves each endpoint and then calls o.DeriveMembers.
+// deriveMembers records which member serves each endpoint, calls o.DeriveMembers, and names the endpoints.
 func (c *Cluster) deriveMembers(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -165,6 +165,16 @@ func (c *Cluster) deriveMembers(o *Observation) {
 		}
 	}
 	o.DeriveMembers(c.lastList, c.lastMember)
+
+	for i := range o.Endpoints {
+		e := &o.Endpoints[i]
+		for _, m := range o.Members {
+			if m.Started() && servesMember(e, m.Member, c.lastMember) && c.clients[e.URL] != nil {
+				e.memberName = m.Name
+				c.memberNames[e.URL] = m.Name
+			}
+		}
+	}
 }
 
 // endpointObserver queries one endpoint during an observation.

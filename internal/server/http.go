@@ -115,6 +115,9 @@ func (s *server) scrape(
 	w http.ResponseWriter, r *http.Request, c cluster, only []string, others ...prometheus.Gatherer,
 ) {
 	others = append(others, configValidGatherer(c))
+	if c.configErr != nil {
+		others = append(others, collector.ConfigurationProblem())
+	}
 	if c.monitor == nil {
 		s.writeMetrics(w, r, others...)
 		return

@@ -43,6 +43,7 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 				"__param_url":     e.URL,
 				"cluster":         c.name,
 				"instance":        e.Address(),
+				"member":          e.MemberLabel(),
 				"via":             "etcd_exporter",
 			}))
 		}

@@ -20,7 +20,6 @@ import (
 const (
 	quotaWarning     = 0.75
 	quotaCritical    = 0.9
-	maxClockSkew     = time.Second
 	overdueIntervals = 2 // a backup or restore drill is stale after this many intervals
 
 	// A certificate is reported once the time until it expires is less than both a fixed duration and a
@@ -235,7 +234,7 @@ func (r *Report) addClocks(clocks map[string]*collector.Clock) {
 
 	for _, url := range slices.Sorted(maps.Keys(earliest)) {
 		difference := max(earliest[url]-median(latest), median(earliest)-latest[url])
-		if difference > maxClockSkew {
+		if difference > collector.MaxClockSkew {
 			r.add(Warning, "EtcdClockSkew", "A member's clock differs from the others'",
 				"%s: by at least %s", url, difference.Round(time.Millisecond))
 		}
