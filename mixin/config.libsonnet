@@ -1,66 +1,50 @@
 // All settings of the mixin. Override them in your own file:
-//   (import 'mixin/mixin.libsonnet') { _config+:: { diskFactor: 2 } }
+//   (import 'mixin/mixin.libsonnet') { _config+:: { floodKeys: 300000 } }
 {
   _config+:: {
-    // ---- Labels and selectors ---------------------------------------------------
+    // ---- Sources ----------------------------------------------------------------
 
-    // The label that identifies the cluster. An alert has this label if its source has it.
-    clusterLabel: 'cluster',
-    // The label that distinguishes the targets of a job.
-    instanceLabel: 'instance',
-    // A regular expression whose first group extracts the host from instanceLabel, without the port
-    // or IPv6 brackets.
-    hostPattern: '[[]?(.+?)[]]?(:[0-9]+)?',
-    // Label matchers for the metrics of the exporter (etcdops_*), the remediator
-    // (etcdops_remediation_*) and the Kubernetes API server.
+    // The alerts to render:
+    //   exporter     from etcd_exporter's metrics
+    //   etcd         from etcd's own metrics, scraped directly or through the exporter
+    //   apiserver    from the Kubernetes API server's metrics, if you have no access to etcd
+    //   remediation  from etcd_remediator's metrics
+    sources: ['exporter', 'etcd'],
+
+    // The jobs that scrape the exporter's /metrics and /probe, as a regular expression.
+    exporterJobs: 'etcd_cluster|.*etcd[-_]exporter',
+    // The targets that serve etcd's own metrics. Select each member only once, and never the exporter's
+    // or the remediator's own job. k3s serves etcd's metrics in the API server's job.
+    etcdSelector: 'job=~".*etcd"',
+    apiserverSelector: 'job=~".*apiservers?"',
+    // Optional matchers for etcdops_* and etcdops_remediation_*, which no other program exports.
     exporterSelector: '',
     remediatorSelector: '',
-    apiserverSelector: '',
-    // Label matchers for etcd's own metrics. Members are recognized by their metrics, in any job.
-    // The default excludes Kubernetes components, because k3s also serves etcd's metrics on their
-    // ports. In a large Prometheus, listing the etcd jobs makes the rules cheaper.
-    etcdSelector: 'job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"',
-    // Regular expressions for job names, used to classify targets that have never responded. Such a
-    // target counts as an etcd member if its job matches etcdJobs but not toolJobs, and as an
-    // exporter if its job matches exporterJobs.
-    etcdJobs: '(.*[^a-z])?etcd([^a-z].*)?',
-    toolJobs: 'etcd_cluster|.*blackbox.*|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|health|operator|proxy|remediator|snapshot).*',
-    exporterJobs: 'etcd_cluster|(.*[-/])?etcd[-_]exporter',
+    // EtcdMemoryHigh takes the limits of nodes and pods from these jobs, if they exist.
+    nodeExporterSelector: 'job=~".*node.*"',
+    kubeStateMetricsSelector: 'job=~".*kube-state-metrics"',
 
-    // Derived from the labels above: the labels that identify a scrape job, a target, an etcd
-    // cluster and a member, and the template for the cluster name in descriptions.
-    jobLabels: std.join(', ', std.set([self.clusterLabel, 'job', 'namespace'])),
-    targetLabels: '%(jobLabels)s, %(instanceLabel)s' % self,
-    clusterLabels: '%(clusterLabel)s, etcd_job' % self,
-    memberLabels: '%(clusterLabels)s, member' % self,
-    clusterName: '{{ or $labels.%(clusterLabel)s $externalLabels.%(clusterLabel)s "(unnamed)" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}' % self,
+    // Set etcd's quota if its own metrics lack the quota and the gRPC counters, as they do on AKS.
+    // 0 means that the quota is read from etcd_server_quota_backend_bytes.
+    etcdQuotaBytes: 0,
+    // The API server never reports the quota. It is 8 GiB on EKS and AKS, and 6 GiB on GKE.
+    apiserverQuotaBytes: 8 * 1024 * 1024 * 1024,
 
-    // If set, every alert gets this value as its `namespace` label. An AlertmanagerConfig object
-    // only receives alerts from its own namespace. The files in deploy/prometheus-operator use
-    // operator.namespace instead.
-    namespace: '',
+    // ---- Labels -----------------------------------------------------------------
+
+    // The label that holds the cluster's name. It must have the same value in all sources.
+    clusterLabel: 'cluster',
+    // The labels that identify a cluster. Alerts keep them, so add those that you route by, such as `team`.
+    clusterLabels: [self.clusterLabel],
+    // The same for etcd's own metrics, which often have no cluster label.
+    etcdClusterLabels: self.clusterLabels + ['namespace', 'job'],
     // Additional labels for every alert.
     alertLabels: {},
-    // Cluster labels (`labels` in the exporter configuration) to copy to alerts, such as ['team'].
-    routingLabels: [],
+    // The `namespace` label of all alerts except those from etcd's own metrics, which have their target's.
+    // An AlertmanagerConfig object only receives alerts from its own namespace.
+    namespace: '',
     // The runbook URL. %s is replaced with the alert name.
     runbookURLPattern: 'https://github.com/etcdops/etcdops/blob/main/docs/runbooks/%s.md',
-
-    // ---- Groups -----------------------------------------------------------------
-
-    // Set a group to false to disable its alerts.
-    groups: {
-      cluster: true,
-      membership: true,
-      space: true,
-      backups: true,
-      exporter: true,
-      performance: true,
-      remediation: true,  // requires etcd_remediator
-    },
-    // The evaluation interval of the rules that query hours or days of data. It must be shorter
-    // than Prometheus's lookback delta of 5 minutes.
-    historyInterval: '4m',
 
     // ---- Members ----------------------------------------------------------------
 
@@ -68,12 +52,11 @@
     memberOutages: 3,
     // EtcdPeerUnreachable: the 99th percentile of the peer round-trip time, in seconds.
     roundTripSlow: 0.15,
-    // EtcdLeaderChanges: the number of elections in 15 minutes, including failed ones. Without the
-    // exporter, leaderChangesSeen applies to the leader changes that one member has seen, not
-    // counting one for each member restart.
+    // EtcdLeaderChanges: the number of elections in 15 minutes, including failed ones. etcd's own
+    // metrics count only those that changed the leader, and leaderChangesSeen applies to them.
     leaderChanges: 4,
     leaderChangesSeen: 3,
-    // EtcdClockSkew: the skew in seconds, after subtracting the measurement error.
+    // EtcdClockSkew: the distance from the members' median in seconds, beyond the measurement error.
     clockSkew: 1,
     // EtcdCertificateExpiring: days until expiry. CA certificates take longer to replace.
     certificateCriticalDays: 7,
@@ -86,139 +69,86 @@
 
     // ---- Space ------------------------------------------------------------------
 
-    // EtcdQuotaLow: the fraction of the quota that is used, and the hours until the quota is
-    // reached. The forecast is based on the last hour (critical) or the last six hours (warning).
+    // EtcdQuotaLow: the fraction of the quota that is used, and the hours until the quota is reached.
     quotaCriticalUsed: 0.9,
     quotaCriticalHours: 4,
     quotaWarningUsed: 0.75,
     quotaWarningHours: 24,
-    // Forecasts are ignored below this fraction of the quota, because a new cluster grows quickly.
-    quotaPredictFrom: 0.3,
-    // EtcdQuotaLow is also critical if the growth of the last ten minutes would fill the quota
-    // within quotaSurgeMinutes. It fires ten minutes later, which leaves the remediator time to
-    // act. This forecast is ignored while the data in use is below quotaSurgeFrom of the quota.
+    // It is also critical if the growth of the last ten minutes would fill the quota within this time.
     quotaSurgeMinutes: 50,
-    quotaSurgeFrom: 0.35,
-    // EtcdFragmented: more than fragmentedFile of the database file is unused. In addition, either
-    // the unused space exceeds fragmentedQuota of the quota, or more than fragmentedInUseBytes are
-    // in use.
+    // Forecasts are ignored while the data in use is below these fractions of the quota, because a new
+    // cluster grows quickly.
+    quotaCriticalFrom: 0.35,
+    quotaWarningFrom: 0.3,
+    // EtcdFragmented: more than fragmentedFile of the database file is unused. In addition, more than
+    // fragmentedInUseBytes are in use, or the file is larger than fragmentedQuota of the quota.
     fragmentedFile: 0.5,
-    fragmentedQuota: 0.2,
     fragmentedInUseBytes: 100 * 1024 * 1024,
-    // EtcdCompactionStalled: more than compactionRevisions were written within compactionWithin,
-    // and nothing was compacted. With a retention of an hour or more, automatic compaction runs
-    // hourly.
+    fragmentedQuota: 0.3,
+    // EtcdCompactionStalled: more than compactionRevisions were written within compactionWithin, and
+    // nothing was compacted. With a retention of an hour or more, automatic compaction runs hourly.
     compactionWithin: '90m',
     compactionRevisions: 1000,
-    // EtcdKeysFlood: a group has more than floodFactor times its average key count of the last day,
-    // and more than floodKeysLeast keys. That minimum scales down to a tenth for quotas below 2
-    // GiB.
-    floodFactor: 3,
+    // EtcdKeysFlood: a group has more than floodKeysLeast keys and floodFactor times as many as a day
+    // ago, or more than floodKeys keys and floodKeysPerPod for each pod.
     floodKeysLeast: 20000,
-    // The alert also fires for a group that has more than floodKeysPerPod keys per pod and exceeds
-    // a fixed limit. The limit is floodKeys for events and for groups above floodGrowth times their
-    // average, and floodKeysSteady for all others. floodKeysSteady does not apply to an etcd that
-    // has no pods and uses less than floodQuotaShare of its quota.
-    floodQuotaShare: 0.2,
-    floodKeysPerPod: 5,
+    floodFactor: 3,
     floodKeys: 100000,
-    floodGrowth: 1.2,
-    floodKeysSteady: 5 * self.floodKeys,
-    // EtcdDiskLow: the free space is less than diskFactor times the data in use, plus a reserve.
-    // The reserve is a fraction of the volume, within a minimum (the size of a WAL file) and a
-    // maximum.
+    floodKeysPerPod: 5,
+    // EtcdDiskLow: the free space is less than a reserve plus diskFactor times the data in use, which a
+    // defragmentation copies. The reserve is a fraction of the volume, between the size of a WAL file
+    // and a maximum.
     diskFactor: 1.2,
     diskReserveShare: 0.1,
     diskReserveMinBytes: 64e6,
     diskReserveMaxBytes: 1e9,
     // The alert also fires if fewer inodes than this are free.
     diskInodesLeast: 1000,
-    // A regular expression for the mount points of dedicated etcd file systems in node_exporter's
-    // metrics. If none matches, the file system that contains /var/lib is used.
-    etcdMountpoints: '.*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?',
 
     // ---- Backups ----------------------------------------------------------------
 
-    // EtcdBackupStale: the maximum age of the newest valid backup and of the last restore drill, as
-    // a multiple of their configured intervals.
+    // EtcdBackupStale: the maximum age of the newest valid backup and of the last restore drill, as a
+    // multiple of their configured intervals.
     backupIntervals: 2,
-    // Clusters that are copied with `etcdctl make-mirror`, for example:
-    //   { source: 'prod', mirror: 'standby', sourcePrefix: '/registry/' }
-    // EtcdBackupStale fires if their key counts differ by more than the fraction mirrorDifference.
-    mirrors: [],
-    mirrorDifference: 0.01,
 
-    // ---- etcd's own metrics -----------------------------------------------------
+    // ---- Requests and resources -------------------------------------------------
 
-    // EtcdErrorBudgetBurn: the fraction of unary requests that must succeed, and the minimum number
-    // of failed requests in a window for the alert to fire.
-    errorBudgetTarget: 0.999,
-    errorBudgetLeast: 20,
-    // The warning also fires in three other cases:
-    //   - More than methodFailures of the requests for one method fail on one member, and more
-    //     than methodFailuresLeast fail in five minutes.
-    //   - More than methodFailures of the API server's requests fail.
-    //   - More than proposalsFailed raft proposals fail per second.
-    methodFailures: 0.01,
-    methodFailuresLeast: 2,
+    // EtcdRequestsFailing: the fraction of all requests (critical), or of one method on one member
+    // (warning), that fail. More than failuresLeast must fail in five minutes.
+    failuresCritical: 0.05,
+    failuresWarning: 0.01,
+    failuresLeast: 20,
+    // The warning also fires if more raft proposals than this fail per second.
     proposalsFailed: 5,
-    // The alert is also critical if more than this fraction of the API server's requests fail.
+    // The API server also counts requests that their clients cancel, so its critical fraction is higher.
     apiserverFailuresCritical: 0.25,
-    // The requests that count toward the error budget. Streams are excluded because they end with
-    // an error code whenever a client disconnects, and administrative requests because the caller
-    // sees the error. The shipped scrape configurations drop the series that no rule or panel uses.
-    requestSelector: 'grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader"',
-    // The gRPC codes that indicate a server error. Unknown covers errors without a code, and
-    // ResourceExhausted covers a full database and too many requests. Codes such as
-    // FailedPrecondition and NotFound are normal responses.
-    failureCodes: 'Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded',
     // EtcdRequestsSlow, in seconds. requestSlow applies to the 99th percentile as measured by etcd.
-    // typicalRequestSlow applies to the exporter's median and the API server's mean, which include
-    // the network.
+    // typicalRequestSlow applies to the exporter's median and the API server's mean.
     requestSlow: 0.15,
     typicalRequestSlow: 0.25,
-    // The 99th percentile of password authentication requests.
-    loginSlow: 0.5,
-    // The mean duration of the API server's list requests.
-    listSlow: 5,
-    // The alert also fires if etcd counts more than slowRequestsShare of a member's requests as
-    // slow, and there are more than slowRequestsLeast of them in five minutes.
+    // The alert also fires if etcd counts more than slowRequestsShare of a member's requests as slow,
+    // and more than slowRequestsLeast in five minutes.
     slowRequestsShare: 0.05,
     slowRequestsLeast: 20,
-    // EtcdDiskSlow: the 99th percentiles of WAL fsyncs and backend commits, in seconds.
+    // EtcdDiskSlow, in seconds: the 99th percentiles of WAL fsyncs and backend commits, and the median
+    // WAL fsync, which reveals a disk on which all writes are moderately slow.
     fsyncSlow: 0.5,
     commitSlow: 0.25,
-    // The median WAL fsync. No other etcd metric reveals a disk on which all writes are moderately
-    // slow.
     typicalFsyncSlow: 0.13,
-    // EtcdMemoryHigh: resident memory as a fraction of the lowest known limit. The limits are
-    // GOMEMLIMIT, the limit of a container whose name matches etcdContainers, and the node's
-    // memory. If none is known, memoryLimitBytes is used, unless it is 0.
+    // The alert also fires if this many WAL fsyncs in 45 minutes take longer than a second, which is
+    // etcd's default election timeout.
+    fsyncStalls: 3,
+    // EtcdMemoryHigh: resident memory as a fraction of GOMEMLIMIT, the pod's limit, or the node's memory.
     memoryShare: 0.8,
-    etcdContainers: 'etcd|etcd-container',
-    memoryLimitBytes: 0,
     // EtcdFileDescriptorsLow: the used fraction of the file descriptors available to clients.
     fileDescriptorShare: 0.8,
-    // EtcdWatchersHigh: a member has more than watchersLeast watchers and more than watchersFactor
-    // times its minimum of the last day, and the number is still growing.
+    // EtcdWatchersHigh: a cluster has more than watchersLeast watchers and watchersFactor times as many
+    // as a day ago, and the number is still growing. Or a member has more than watchersMost, or more
+    // than slowWatchers that are falling behind.
     watchersLeast: 10000,
     watchersFactor: 1.5,
-    // Above this number of watchers, the alert fires even without growth.
     watchersMost: 1000000,
-    // It also fires for more than slowWatchers slow watchers, or for more than slowWatchersLeast if
-    // they exceed slowWatchersShare of all watchers.
     slowWatchers: 100,
-    slowWatchersShare: 0.1,
-    slowWatchersLeast: 10,
-
-    // ---- Monitoring -------------------------------------------------------------
-
-    // EtcdExporterDown and EtcdMonitoringDegraded: how long to remember a cluster whose metrics
-    // have disappeared. A cluster that is removed from a running exporter is forgotten within
-    // minutes.
-    forgetAfter: '3d',
-    // EtcdMonitoringDegraded: the maximum age of the last complete key count.
-    scanAgeSeconds: 1800,
 
     // ---- Remediation ------------------------------------------------------------
 
@@ -229,15 +159,6 @@
     repeatedRecoveries: 3,
     // EtcdRecoveredFromNoSpace: how long the alert fires after a recovery.
     recoveredMinutes: 30,
-
-    // ---- API server -------------------------------------------------------------
-
-    // The assumed etcd quota of a managed cluster, because no metric reports it. The limit is 8 GiB
-    // on EKS and AKS, and 6 GiB on GKE.
-    apiserverQuotaBytes: 8 * 1024 * 1024 * 1024,
-    // A cluster with targets in the kube-etcd job is self-managed. If those targets are down,
-    // etcd's default quota is assumed, unless the database already exceeds it by 10%.
-    selfManagedQuotaBytes: 2 * 1024 * 1024 * 1024,
 
     // ---- Rendering --------------------------------------------------------------
 

@@ -4,11 +4,11 @@ function(config={})
   local operator = mixin._config.operator;
   local note = '# Generated from mixin/ by make generate: do not edit.\n';
   local yaml(value) = std.manifestYamlDoc(value, indent_array_in_object=true, quote_keys=false) + '\n';
-  local groups = mixin.prometheusAlerts.groups;
-  local operatorGroups = (mixin { _config+:: { namespace: operator.namespace } }).prometheusAlerts.groups;
-  local chart = (import 'lib/chart.libsonnet')(mixin);
+  local sources = ['exporter', 'etcd', 'apiserver', 'remediation'];
+  local groups(sources, settings={}) = (mixin { _config+:: settings { sources: sources } }).prometheusAlerts.groups;
+  local operatorGroups(sources) = groups(sources, { namespace: operator.namespace });
+  local chart = (import 'lib/chart.libsonnet')(mixin { _config+:: { sources: sources } });
   local dashboards = std.objectFields(mixin.grafanaDashboards);
-  // Rendered separately, because these alerts fire forever without a remediator.
   local remediation = 'etcdops-remediation';
   local kustomization(resources) = note + yaml({
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
@@ -36,12 +36,12 @@ function(config={})
     for name in names
   ]);
 
-  { 'docs/alerts.md': (import 'lib/document.libsonnet')(groups, import 'gallery.json') } +
+  { 'docs/alerts.md': (import 'lib/document.libsonnet')(groups(sources), import 'gallery.json') } +
   {
     // The remediator warns about alert selectors that match none of these alerts.
-    'internal/config/alert_names.txt': std.join('\n', std.set([r.alert for g in groups for r in g.rules if 'alert' in r])),
+    'internal/config/alert_names.txt': std.join('\n', std.set([r.alert for g in groups(sources) for r in g.rules])),
   } +
-  { ['alerts/%s.yaml' % g.name]: note + yaml({ groups: [g] }) for g in groups } +
+  { ['alerts/etcdops-%s.yaml' % source]: note + yaml({ groups: groups([source]) }) for source in sources } +
   {
     ['dashboards/' + name]: std.manifestJsonEx(mixin.grafanaDashboards[name], '  ') + '\n'
     for name in dashboards
@@ -56,9 +56,9 @@ function(config={})
   } +
   {
     'deploy/prometheus-operator/kustomization.yaml': kustomization(['rules.yaml', 'dashboards.yaml']),
-    'deploy/prometheus-operator/rules.yaml': prometheusRule('etcdops', [g for g in operatorGroups if g.name != remediation]),
+    'deploy/prometheus-operator/rules.yaml': prometheusRule('etcdops', operatorGroups(mixin._config.sources)),
     'deploy/prometheus-operator/dashboards.yaml': configMaps([d for d in dashboards if d != remediation + '.json']),
     'deploy/prometheus-operator/remediation/kustomization.yaml': kustomization(['rules.yaml', 'dashboards.yaml']),
-    'deploy/prometheus-operator/remediation/rules.yaml': prometheusRule(remediation, [g for g in operatorGroups if g.name == remediation]),
+    'deploy/prometheus-operator/remediation/rules.yaml': prometheusRule(remediation, operatorGroups(['remediation'])),
     'deploy/prometheus-operator/remediation/dashboards.yaml': configMaps([d for d in dashboards if d == remediation + '.json']),
   }

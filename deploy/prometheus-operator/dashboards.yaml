@@ -25,7 +25,7 @@ data:
               "uid": "${datasource}"
             },
             "enable": true,
-            "expr": "max(max by (member) (\n  (increase(etcd_server_leader_changes_seen_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[2m]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n or max by (member) (\n  (changes(etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }[2m]))\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) > 0",
+            "expr": "max(max by (member) (\n  (increase(etcd_server_leader_changes_seen_total{job=~\".*etcd\"}[2m]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n or max by (member) (\n  (changes(etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }[2m]))\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) > 0",
             "iconColor": "orange",
             "name": "Leader changes",
             "step": "1m",
@@ -1128,7 +1128,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (\n  (etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } - etcdops_endpoint_is_learner)\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n or max by (member) (\n  (etcd_server_is_leader{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} - etcd_server_is_learner)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+              "expr": "max by (member) (\n  (etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } - etcdops_endpoint_is_learner)\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n or max by (member) (\n  (etcd_server_is_leader{job=~\".*etcd\"} - etcd_server_is_learner)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -2033,7 +2033,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_slow_apply_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_server_slow_apply_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2046,7 +2046,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_slow_read_indexes_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_server_slow_read_indexes_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2114,7 +2114,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"Watch\", job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"Watch\", job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"Watch\", job=~\".*etcd\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"Watch\", job=~\".*etcd\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2127,7 +2127,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"LeaseKeepAlive\", job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"LeaseKeepAlive\", job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"LeaseKeepAlive\", job=~\".*etcd\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"LeaseKeepAlive\", job=~\".*etcd\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2275,7 +2275,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_received_bytes_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_received_bytes_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2342,7 +2342,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_sent_bytes_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_sent_bytes_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2602,7 +2602,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_committed_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_committed_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2615,7 +2615,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_applied_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_applied_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2628,7 +2628,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_failed_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_failed_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2696,7 +2696,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (etcd_server_proposals_pending{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"})\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (etcd_server_proposals_pending{job=~\".*etcd\"})\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2804,7 +2804,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max(max by (member) (\n  (round(increase(etcd_server_leader_changes_seen_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[1d])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n)",
+                  "expr": "max(max by (member) (\n  (round(increase(etcd_server_leader_changes_seen_total{job=~\".*etcd\"}[1d])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2955,7 +2955,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (sum without (From) (rate(etcd_network_peer_received_bytes_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (sum without (From) (rate(etcd_network_peer_received_bytes_total{job=~\".*etcd\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3022,7 +3022,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (sum without (To) (rate(etcd_network_peer_sent_bytes_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (sum without (To) (rate(etcd_network_peer_sent_bytes_total{job=~\".*etcd\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3507,7 +3507,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "(max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))\nand topk(8, max_over_time((max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))[$__range:$__interval] @ end()))",
+                  "expr": "(max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_objects{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_size_estimate_bytes{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))\nand topk(8, max_over_time((max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_objects{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_size_estimate_bytes{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))[$__range:$__interval] @ end()))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3668,7 +3668,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(process_cpu_seconds_total{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by (member) (\n  (rate(process_cpu_seconds_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",

@@ -1,273 +1,443 @@
-// Alerts on the monitoring itself. They fire when other alerts lack the data that they need.
-local sources = import '../lib/sources.libsonnet';
+// Alerts from etcd_exporter's metrics. They aggregate by cluster, so that several exporters for one
+// cluster, or a restarted one, fire a single alert.
+local quotaLow = import 'quota.libsonnet';
 
-function(config) [
+local members(config) = [
   {
-    // A probe has no endpoint series while its cluster is starting or has an invalid configuration.
-    record: 'cluster:etcdops_exporter:answering',
-    expr: 'group by (%(clusterLabel)s) (cluster:etcdops_endpoints:count or cluster_instance:etcdops_config_valid:probed)' % config,
+    // The second clause is for exporters that each see only a part of the outage. The name of a pod that
+    // is gone does not resolve, which counts only next to a member that is known to be unhealthy. The
+    // third clause is for an exporter that starts during a total outage and never gets a member list.
+    alert: 'EtcdQuorumLost',
+    expr: |||
+      (
+        max by (%(cluster)s) (etcdops_cluster_has_quorum{%(exporterSelector)s}) == 0
+        or count by (%(cluster)s) (
+          max by (%(cluster)s, member) (etcdops_member_healthy{%(exporterSelector)s} or 0 * etcdops_endpoint_failure{reason="dns", %(exporterSelector)s}) == 0
+        ) >= max by (%(cluster)s) (etcdops_cluster_members{role="voter", %(exporterSelector)s}) / 2
+          and on (%(cluster)s) etcdops_member_healthy{%(exporterSelector)s} == 0
+        or max by (%(cluster)s) (etcdops_endpoint_up{%(exporterSelector)s}) == 0
+          unless on (%(cluster)s) (etcdops_cluster_members{%(exporterSelector)s} or etcdops_exporter_problem{url!="", %(exporterSelector)s})
+      ) unless on (%(cluster)s) etcdops_cluster_has_quorum{%(exporterSelector)s} == 1
+    ||| % config,
+    'for': '90s',
+    keep_firing_for: '5m',
+    labels: { severity: 'critical' },
+    annotations: {
+      description: (
+        'No member of cluster %(clusterName)s can serve a linearizable read. '
+        + 'Do not restart a running member before you have saved a snapshot from it.'
+      ) % config,
+    },
   },
   {
-    // Fires in four cases:
-    //   - An exporter has stopped, even if its target no longer exists.
-    //   - An exporter lists a cluster that Prometheus does not scrape.
-    //   - An exporter has never responded.
-    //   - There is no source of metrics at all.
-    // A setup without an exporter, or an exporter without clusters, does not fire it.
-    alert: 'EtcdExporterDown',
-    sources:: ['exporter'],
+    // The average keeps one good sample from hiding a crash loop, and the second clause catches a member
+    // that is up most of the time. A member without a name is left to EtcdMemberNotJoined.
+    alert: 'EtcdMemberDown',
     expr: |||
-      group by (%(clusterLabel)s) (cluster:etcdops_exporter:expected or up{job=~"%(exporterJobs)s", %(clusterLabel)s!=""} == 0)
-      unless (cluster:etcdops_exporter:answering or cluster:etcdops_exporter:removed)
-      unless on (%(clusterLabel)s) cluster_instance:etcdops_config_valid:listed == 0
-      or on ()
-      group(up{job=~"%(exporterJobs)s"} == 0) unless on () cluster:etcdops_exporter:answering
-      or on ()
-      absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max or instance:etcdops_shard:info)
+      max by (%(cluster)s, member) (avg_over_time(etcdops_member_healthy{member!="", %(exporterSelector)s}[2m])) <= 0.5
+      or min by (%(cluster)s, member) (changes(etcdops_member_healthy{%(exporterSelector)s}[1h]) and etcdops_member_healthy{%(exporterSelector)s}) >= 2 * %(memberOutages)s
+    ||| % config,
+    'for': '3m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: { description: 'Member {{ $labels.member }} of cluster %(clusterName)s is down, has no leader, or is failing repeatedly.' % config },
+  },
+  {
+    // etcd publishes a member's name when the member first starts.
+    alert: 'EtcdMemberNotJoined',
+    expr: |||
+      group by (%(cluster)s, member_id) (
+        last_over_time(etcdops_member_info{member="", %(exporterSelector)s}[3m]) or last_over_time(etcdops_member_info{learner="true", %(exporterSelector)s}[3m])
+      )
+    ||| % config,
+    'for': '30m',
+    labels: { severity: 'warning' },
+    annotations: { description: 'Member {{ $labels.member_id }} of cluster %(clusterName)s has never started or is still a learner.' % config },
+  },
+  {
+    // A view is a checksum of something that a member with a leader reports.
+    alert: 'EtcdMembersDisagree',
+    expr: |||
+      max by (%(cluster)s, of) (last_over_time(etcdops_endpoint_view{%(exporterSelector)s}[2m]))
+      != min by (%(cluster)s, of) (last_over_time(etcdops_endpoint_view{%(exporterSelector)s}[2m]))
     ||| % config,
     'for': '5m',
-    labels: { severity: 'warning' },
+    keep_firing_for: '5m',
+    labels: { severity: 'critical' },
     annotations: {
-      summary: 'The etcd exporter cannot be scraped.',
-      description: 'Prometheus has no metrics from etcd_exporter{{ with $labels.%(clusterLabel)s }} for cluster {{ . }}{{ end }}. Alerts that depend on the exporter cannot fire.' % config,
+      description: 'Members of cluster %(clusterName)s disagree about the {{ if eq $labels.of "cluster_id" }}cluster ID{{ else }}{{ $labels.of }}{{ end }}.' % config,
     },
   },
   {
-    // Targets that are down in a job whose other targets serve the same cluster at /metrics.
-    record: 'instance:etcdops_exporter:down',
+    // A hash comparison can be inconclusive, so the last result counts for an hour.
+    alert: 'EtcdDataInconsistent',
     expr: |||
-      group by (%(targetLabels)s) (
-        up{job=~"%(exporterJobs)s"} == 0
-        and on (%(jobLabels)s) etcdops_exporter_shard_info{%(exporterSelector)s}
-        and on (%(jobLabels)s) etcdops_endpoint_up{%(exporterSelector)s}
-      )
+      group by (%(cluster)s, member) (etcdops_alarm_active{alarm="CORRUPT", %(exporterSelector)s} == 1 or etcdops_member_diverged_revisions{%(exporterSelector)s} > 0)
+      or on (%(cluster)s) min by (%(cluster)s) (last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])) == 0
     ||| % config,
+    keep_firing_for: '5m',
+    labels: { severity: 'critical' },
+    annotations: {
+      description: 'Members of cluster %(clusterName)s have inconsistent data{{ with $labels.member }} (CORRUPT alarm or diverged revision on {{ . }}){{ end }}.' % config,
+    },
   },
   {
-    // EtcdMemberDown already covers a node that is down. While any member is unhealthy, an exporter
-    // therefore counts only if its own member is healthy. That member has the same instance label,
-    // because the exporter forwards its metrics.
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
+    // Without a quorum, the members that still respond may just be behind.
+    alert: 'EtcdRevisionRegressed',
     expr: |||
-      group by (%(clusterLabel)s, %(instanceLabel)s) (
-        instance:etcdops_exporter:down unless on (%(clusterLabels)s) cluster:etcdops_unhealthy:sum > 0
-        or
-        instance:etcdops_exporter:down
-        and on (%(clusterLabel)s, %(instanceLabel)s) (instance:etcdops_target:identified and on (%(memberLabels)s) cluster_member:etcdops_healthy:max == 1)
-      )
+      max by (%(cluster)s) (max_over_time(etcdops_cluster_revision{%(exporterSelector)s}[1h]))
+      - max by (%(cluster)s) (etcdops_cluster_revision{%(exporterSelector)s} and etcdops_cluster_has_quorum{%(exporterSelector)s} == 1) > 0
     ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'exporter' },
+    'for': '1m',
+    keep_firing_for: '1h',
+    labels: { severity: 'critical' },
     annotations: {
-      summary: 'etcd monitoring is degraded.',
       description: (
-        'Prometheus cannot scrape exporter {{ $labels.%(instanceLabel)s }} of cluster %(clusterName)s. '
-        + 'The disk and backups on its node are not being monitored, and key counts may be missing.'
+        'The revision of cluster %(clusterName)s decreased by at least {{ $value | humanize }}, probably in a restore without a revision bump. '
+        + 'Clients with open watches, such as Kubernetes components, will miss changes until they are restarted.'
       ) % config,
     },
   },
   {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
+    // Each election starts a new raft term.
+    alert: 'EtcdLeaderChanges',
+    expr: 'max by (%(cluster)s) (round(increase(etcdops_endpoint_raft_term{%(exporterSelector)s}[15m]))) >= %(leaderChanges)s' % config,
+    'for': '2m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: { description: 'Cluster %(clusterName)s had {{ $value }} elections in the last 15 minutes. Writes stall during each election.' % config },
+  },
+  {
+    // Reads that mostly fail are left to EtcdMemberDown.
+    alert: 'EtcdRequestsSlow',
     expr: |||
-      max by (%(clusterLabel)s, url, reason) (
-        max_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd", %(exporterSelector)s}[5m])
-      ) == 1
+      min by (%(cluster)s, member) (
+        quantile_over_time(0.5, etcdops_endpoint_check_duration_seconds{check="linearizable_read", %(exporterSelector)s}[3m])
+        unless avg_over_time(etcdops_endpoint_healthy{check="linearizable_read", %(exporterSelector)s}[3m]) <= 0.5
+      ) > %(typicalRequestSlow)s
     ||| % config,
-    'for': '15m',
+    'for': '9m',
+    keep_firing_for: '10m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'The exporter cannot check endpoint {{ $labels.url }} of cluster %(clusterName)s (reason: {{ $labels.reason }}).' % config,
+      description: 'A read from member {{ $labels.member }} of cluster %(clusterName)s typically takes {{ $value | humanizeDuration }}.' % config,
     },
   },
   {
-    // Use the lowest value among the exporters because each has its own disk, backups, and
-    // certificate files.
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
+    // Comparing with the median cancels out the exporter's own clock.
+    alert: 'EtcdClockSkew',
     expr: |||
-      min by (%(clusterLabel)s, collector) (
-        avg_over_time(etcdops_exporter_collector_success{collector!="etcd", %(exporterSelector)s}[15m])
-        and last_over_time(etcdops_exporter_collector_success{%(exporterSelector)s}[5m])
-        unless on (%(targetLabels)s) instance:etcdops_exporter:cut_off
-      ) < 0.5
-      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
-    ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'collector' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'The {{ $labels.collector }} collector is failing for cluster %(clusterName)s (success rate: {{ $value | humanizePercentage }}).' % config,
-    },
-  },
-  {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
-    expr: |||
-      time() - max by (%(clusterLabel)s, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds{%(exporterSelector)s}[5m]))
-      > %(scanAgeSeconds)s
-    ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'keys' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'The keys under {{ $labels.prefix }} in cluster %(clusterName)s were last counted {{ $value | humanizeDuration }} ago.' % config,
-    },
-  },
-  {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
-    expr: |||
-      max by (%(clusterLabel)s, member) (
-        %(voters)s
-      )
-      unless cluster_member:etcdops_healthy:max
-    ||| % config { voters: sources(config).current('etcdops_member_info', ['learner="false"']) },
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'member' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'No exporter can check member {{ $labels.member }} of cluster %(clusterName)s. Its endpoint is either not configured or failing.' % config,
-    },
-  },
-  {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter', 'etcd'],
-    expr: |||
-      cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used unless cluster_member:etcd_quota:disabled
-    |||,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'quota' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: (
-        'The quota of member {{ $labels.member }} of cluster %(clusterName)s is unknown, so EtcdQuotaLow cannot fire. '
-        + 'Configure metrics_urls, or make sure that the etcd_server_quota_backend_bytes metric is not dropped.'
-      ) % config,
-    },
-  },
-  {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
-    expr: |||
-      min by (%(clusterLabel)s) (
-        instance_url:etcdops_clock_skew_seconds:min > 0 or -instance_url:etcdops_clock_skew_seconds:max
+      min by (%(cluster)s, member) (
+        abs(etcdops_endpoint_clock_skew_seconds{%(exporterSelector)s}
+          - ignoring (url, member) group_left quantile without (url, member) (0.5, etcdops_endpoint_clock_skew_seconds{%(exporterSelector)s}))
+        - etcdops_endpoint_clock_skew_error_seconds{%(exporterSelector)s}
       ) > %(clockSkew)s
     ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'clock' },
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
     annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: (
-        'The exporter clock differs from the clocks of all members of cluster %(clusterName)s by at least {{ $value | humanizeDuration }}. '
-        + 'The backup ages that the exporter reports may be wrong.'
-      ) % config,
+      description: "The clock on member {{ $labels.member }} of cluster %(clusterName)s differs from the members' median by {{ $value | humanizeDuration }}." % config,
     },
   },
+];
+
+local certificates(config) =
+  local fields = config {
+    notAfter: 'etcdops_certificate_not_after_timestamp_seconds{%(exporterSelector)s}' % config,
+    notBefore: 'etcdops_certificate_not_before_timestamp_seconds{%(exporterSelector)s}' % config,
+  };
+  local expiring = {
+    alert: 'EtcdCertificateExpiring',
+    'for': '5m',
+    keep_firing_for: '5m',
+    annotations: {
+      description: (
+        'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s '
+        + '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
+      ) % config,
+    },
+  };
+
+  [
+    expiring {
+      expr: |||
+        min by (%(cluster)s, role, url, subject) (
+          %(notAfter)s - time() < %(certificateCriticalDays)s * 86400
+          < %(certificateCriticalShare)s * (%(notAfter)s - %(notBefore)s)
+        )
+      ||| % fields,
+      labels: { severity: 'critical' },
+    },
+    expiring {
+      expr: |||
+        min by (%(cluster)s, role, url, subject) (
+          (
+            %(notAfter)s - time() < %(certificateWarningDays)s * 86400
+            or etcdops_certificate_not_after_timestamp_seconds{role="issuer", %(exporterSelector)s} - time() < %(caWarningDays)s * 86400
+          ) < %(certificateWarningShare)s * (%(notAfter)s - %(notBefore)s)
+        )
+      ||| % fields,
+      labels: { severity: 'warning' },
+    },
+  ];
+
+local space(config) =
+  local fields = config {
+    size: 'etcdops_endpoint_db_size_bytes{%(exporterSelector)s}' % config,
+    inUse: 'etcdops_endpoint_db_in_use_bytes{%(exporterSelector)s}' % config,
+    quota: 'etcdops_endpoint_db_quota_bytes{%(exporterSelector)s}' % config,
+    // The groups under .../events/ are namespaces, and are already included in the `events` group.
+    keys: 'etcdops_keyspace_group_keys{prefix!~".+/events/", %(exporterSelector)s}' % config,
+    reserve: 'clamp(%(diskReserveShare)s * etcdops_endpoint_disk_size_bytes{%(exporterSelector)s}, %(diskReserveMinBytes)s, %(diskReserveMaxBytes)s)' % config,
+  };
+  local quota = quotaLow(config, fields {
+    labels: '%(cluster)s, member' % config,
+    database: 'The database of member {{ $labels.member }} of cluster %(clusterName)s' % config,
+    unlessFull: 'unless on (%(cluster)s) etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s} == 1\n' % config,
+  });
+
+  [
+    {
+      // The remediator can end the outage within Alertmanager's group_wait. Without keep_firing_for, the
+      // alert would resolve before anyone is notified.
+      alert: 'EtcdAlarmNoSpace',
+      expr: 'max by (%(cluster)s) (etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s}) == 1' % config,
+      keep_firing_for: '3m',
+      labels: { severity: 'critical' },
+      annotations: {
+        description: (
+          'Cluster %(clusterName)s has reached its quota. '
+          + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'
+        ) % config,
+      },
+    },
+    quota.critical,
+    quota.warning,
+    {
+      // The two hours ignore free pages that new writes reuse between hourly compactions. last_over_time
+      // keeps a failed scrape from restarting them.
+      alert: 'EtcdFragmented',
+      expr: |||
+        max by (%(cluster)s, member) (
+          1 - last_over_time(%(inUse)s[5m]) / last_over_time(%(size)s[5m]) > %(fragmentedFile)s
+          and (last_over_time(%(inUse)s[5m]) > %(fragmentedInUseBytes)s
+            or last_over_time(%(size)s[5m]) > %(fragmentedQuota)s * last_over_time(%(quota)s[5m]))
+        )
+      ||| % fields,
+      'for': '2h',
+      keep_firing_for: '2m',
+      labels: { severity: 'warning' },
+      annotations: {
+        description: 'Defragmenting member {{ $labels.member }} of cluster %(clusterName)s would free {{ $value | humanizePercentage }} of its database file.' % config,
+      },
+    },
+    {
+      alert: 'EtcdCompactionStalled',
+      expr: |||
+        max by (%(cluster)s) (last_over_time(etcdops_cluster_revision{%(exporterSelector)s}[5m]))
+          - max by (%(cluster)s) (last_over_time(etcdops_cluster_revision{%(exporterSelector)s}[5m] offset %(compactionWithin)s)) > %(compactionRevisions)s
+        and max by (%(cluster)s) (last_over_time(etcdops_cluster_compact_revision{%(exporterSelector)s}[5m]))
+          == max by (%(cluster)s) (last_over_time(etcdops_cluster_compact_revision{%(exporterSelector)s}[5m] offset %(compactionWithin)s))
+      ||| % config,
+      'for': '30m',
+      keep_firing_for: '5m',
+      labels: { severity: 'warning' },
+      annotations: {
+        description: 'Cluster %(clusterName)s added {{ $value | humanize }} revisions in the last %(compactionWithin)s without a compaction.' % config,
+      },
+    },
+    {
+      // A group that did not exist a day ago counts as multiplied, if the cluster was monitored then.
+      alert: 'EtcdKeysFlood',
+      expr: |||
+        max by (%(cluster)s, group) (%(keys)s) > %(floodKeysLeast)s
+          unless max by (%(cluster)s, group) (%(keys)s)
+            <= %(floodFactor)s * max by (%(cluster)s, group) (%(keys)s offset 1d)
+          and on (%(cluster)s) %(keys)s offset 1d
+        or max by (%(cluster)s, group) (%(keys)s) > %(floodKeys)s
+          unless max by (%(cluster)s, group) (%(keys)s)
+            <= ignoring (group) group_left %(floodKeysPerPod)s * max by (%(cluster)s) (etcdops_keyspace_group_keys{group="pods", %(exporterSelector)s})
+      ||| % fields,
+      'for': '15m',
+      keep_firing_for: '5m',
+      labels: { severity: 'warning' },
+      annotations: { description: 'Cluster %(clusterName)s has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected.' % config },
+    },
+    {
+      // A defragmentation needs room for a copy of the data. A member that is down reports no size.
+      alert: 'EtcdDiskLow',
+      expr: |||
+        min by (%(cluster)s, member, disk) (
+          etcdops_endpoint_disk_free_bytes{%(exporterSelector)s} < %(reserve)s
+          or etcdops_endpoint_disk_free_bytes{disk="data", %(exporterSelector)s} < %(reserve)s
+            + ignoring (disk) group_left %(diskFactor)s * %(inUse)s
+        )
+      ||| % fields,
+      'for': '10m',
+      keep_firing_for: '5m',
+      labels: { severity: 'warning', reason: 'bytes' },
+      annotations: {
+        description: 'The {{ $labels.disk }} disk of member {{ $labels.member }} of cluster %(clusterName)s has only {{ $value | humanize1024 }}B free.' % config,
+      },
+    },
+    {
+      // etcd creates a file for each WAL segment, and exits if it cannot.
+      alert: 'EtcdDiskLow',
+      expr: 'min by (%(cluster)s, member, disk) (etcdops_endpoint_disk_free_inodes{%(exporterSelector)s}) < %(diskInodesLeast)s' % config,
+      'for': '10m',
+      keep_firing_for: '5m',
+      labels: { severity: 'warning', reason: 'inodes' },
+      annotations: {
+        description: 'The {{ $labels.disk }} disk of member {{ $labels.member }} of cluster %(clusterName)s has only {{ $value }} inodes free.' % config,
+      },
+    },
+  ];
+
+// Each node may have its own directory, so the newest result on any node counts. A node whose exporter
+// is down keeps its result for an hour.
+local backups(config) = [
   {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
+    alert: 'EtcdBackupStale',
     expr: |||
-      count by (%(clusterLabel)s) (last_over_time(etcdops_exporter_config_last_reload_successful{%(exporterSelector)s}[5m]) == 0)
+      group by (%(cluster)s, store) (last_over_time(etcdops_backup_interval_seconds{%(exporterSelector)s}[5m]))
+        unless on (%(cluster)s, store) time() - last_over_time(etcdops_backup_accepted_timestamp_seconds{%(exporterSelector)s}[1h])
+          < %(backupIntervals)s * last_over_time(etcdops_backup_interval_seconds{%(exporterSelector)s}[1h])
+      or max by (%(cluster)s, store) (etcdops_backup_store_up{%(exporterSelector)s}) == 0
+      or max by (%(cluster)s, store) (etcdops_backup_matches_cluster{check="age", %(exporterSelector)s}) == 0
     ||| % config,
     'for': '15m',
-    labels: { severity: 'warning', reason: 'configuration' },
+    keep_firing_for: '2m',
+    labels: { severity: 'warning' },
     annotations: {
-      summary: 'etcd monitoring is degraded.',
       description: (
-        '{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} '
-        + 'rejected a new configuration and kept the previous one.'
+        'Backup store {{ $labels.store }} of cluster %(clusterName)s '
+        + '{{ if $value }}has no valid backup from the last %(backupIntervals)s backup intervals'
+        + '{{ else }}cannot be read, or its newest backup has outdated data{{ end }}.'
       ) % config,
     },
   },
   {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
+    alert: 'EtcdBackupStale',
     expr: |||
-      group by (%(clusterLabel)s) (
-        (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
-      )
+      group by (%(cluster)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
+      unless on (%(cluster)s, store) time() - last_over_time(etcdops_backup_restore_drill_timestamp_seconds{%(exporterSelector)s}[1h])
+        < %(backupIntervals)s * last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[1h])
+    ||| % config,
+    'for': '30m',
+    labels: { severity: 'warning', reason: 'restore_drill' },
+    annotations: {
+      description: 'No restore drill has run for backup store {{ $labels.store }} of cluster %(clusterName)s in the last %(backupIntervals)s drill intervals.' % config,
+    },
+  },
+  {
+    alert: 'EtcdBackupInvalid',
+    expr: |||
+      min by (%(cluster)s, store) (
+        etcdops_backup_verified{%(exporterSelector)s} and topk by (%(cluster)s, store) (1, etcdops_backup_timestamp_seconds{%(exporterSelector)s})
+      ) == 0
+      or min by (%(cluster)s, store) (
+        etcdops_backup_restore_drill_success{%(exporterSelector)s} and topk by (%(cluster)s, store) (1, etcdops_backup_restore_drill_timestamp_seconds{%(exporterSelector)s})
+      ) == 0
     ||| % config,
     'for': '5m',
-    labels: { severity: 'warning', reason: 'cluster_configuration' },
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
     annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'The configuration of cluster %(clusterName)s is invalid, or its credentials are missing. Check the exporter logs.' % config,
-    },
-  },
-  {
-    // The delay gives an exporter with many clusters time to start.
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
-    expr: |||
-      max by (%(clusterLabel)s) (avg_over_time(etcdops_exporter_collector_success{collector="etcd", %(exporterSelector)s}[10m])) < 0.5
-      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
-    ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'busy' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'The exporter is too busy to check cluster %(clusterName)s in most scrapes. Give the exporter more CPU, or add shards.' % config,
-    },
-  },
-  {
-    // No other alert covers a shard that has never run, because Prometheus does not know which
-    // clusters it would monitor.
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
-    expr: |||
-      shards:etcdops_running:incomplete
-    |||,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'shards' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
       description: (
-        'Prometheus is scraping only {{ $value }} of {{ $labels.shards }} exporter shards{{ with $labels.%(clusterLabel)s }} in cluster {{ . }}{{ end }}. '
-        + 'Clusters on the missing shards are not being monitored.'
+        'The newest backup of cluster %(clusterName)s in store {{ $labels.store }} is damaged or belongs to another cluster, '
+        + 'or the last restore drill failed.'
       ) % config,
     },
   },
-  {
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['etcd', 'apiserver'],
-    expr: |||
-      cluster:etcdops_lost:info
-    |||,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'targets' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: 'Prometheus is no longer receiving metrics for cluster %(clusterName)s.' % config,
-    },
-  },
-] + if !config.groups.performance then [] else [
-  {
-    // Members that are scraped under another cluster label also count.
-    alert: 'EtcdMonitoringDegraded',
-    sources:: ['exporter'],
-    expr: |||
-      cluster:etcdops_endpoints:count
-      unless on (%(clusterLabel)s) (
-        cluster:etcdops_exporter:info
-        and on (resolved_cluster) (
-          instance:etcdops_target:info{etcd_job=""}
-          and on (%(targetLabels)s) last_over_time(etcd_server_has_leader{%(etcdSelector)s}[5m])
+];
+
+local monitoring(config) =
+  local fields = config {
+    up: 'up{job=~"%(exporterJobs)s", %(exporterSelector)s}' % config,
+    clusterUp: 'up{job=~"%(exporterJobs)s", %(clusterLabel)s!="", %(exporterSelector)s}' % config,
+  };
+
+  [
+    {
+      // The clauses, in order:
+      //   - All targets of a cluster are down.
+      //   - An exporter without a target for any named cluster is down.
+      //   - A cluster's targets disappeared in the last hour. If its exporter is still running, the cluster
+      //     was removed on purpose.
+      //   - Nothing monitors etcd at all. keep_firing_for bridges the time until this clause takes over.
+      alert: 'EtcdExporterDown',
+      expr: |||
+        max by (%(cluster)s) (%(clusterUp)s) == 0
+        or group by (%(cluster)s, instance) (%(up)s == 0 unless on (instance) %(clusterUp)s)
+        or group by (%(cluster)s) (
+          last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[1h])
+          unless on (%(cluster)s) (etcdops_endpoint_up{%(exporterSelector)s} or %(up)s)
+          unless on (instance) %(up)s
         )
-        or
-        cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
-      )
-    ||| % config,
-    'for': '15m',
-    labels: { severity: 'warning', reason: 'etcd_metrics' },
-    annotations: {
-      summary: 'etcd monitoring is degraded.',
-      description: (
-        "Prometheus is not scraping etcd's own metrics for cluster %(clusterName)s, "
-        + 'so the alerts on failed requests, peers, slow disks, memory, file descriptors, and watchers cannot fire.'
-      ) % config,
+        or on () absent(%(up)s or etcdops_endpoint_up{%(exporterSelector)s} or etcd_server_has_leader{%(etcdSelector)s})
+      ||| % fields,
+      'for': '5m',
+      keep_firing_for: '7m',
+      labels: { severity: 'warning' },
+      annotations: {
+        description: (
+          'Prometheus has no metrics from etcd_exporter{{ with $labels.instance }} at {{ . }}{{ end }}'
+          + '{{ with $labels.%(clusterLabel)s }} for cluster {{ . }}{{ end }}. Alerts that depend on the exporter cannot fire.'
+        ) % config,
+      },
     },
-  },
+    {
+      // One of a cluster's exporters is down, and a node that is off does not explain it. Or there is no
+      // exporter, although etcd is scraped directly.
+      alert: 'EtcdMonitoringDegraded',
+      expr: |||
+        group by (%(cluster)s, instance) (
+          %(clusterUp)s == 0 and on (%(cluster)s) %(clusterUp)s == 1
+          unless on (%(cluster)s) etcdops_member_healthy{%(exporterSelector)s} == 0
+        )
+        or absent_over_time(etcdops_endpoint_up{%(exporterSelector)s}[45m]) and on () etcd_server_has_leader{%(etcdSelector)s}
+          unless on () %(up)s
+      ||| % fields,
+      'for': '15m',
+      labels: { severity: 'warning', reason: 'exporter' },
+      annotations: {
+        description: (
+          '{{ if $labels.instance }}Prometheus cannot scrape exporter {{ $labels.instance }} of cluster %(clusterName)s, '
+          + 'so the disk and the backups on its node are not monitored'
+          + "{{ else }}Prometheus has the exporter's alerts, but no exporter to scrape{{ end }}."
+        ) % config,
+      },
+    },
+    {
+      // It is enough if some exporter checks each member.
+      alert: 'EtcdMonitoringDegraded',
+      expr: |||
+        group by (%(cluster)s, reason, url, member, collector) (last_over_time(etcdops_exporter_problem{%(exporterSelector)s}[2m]))
+        unless on (%(cluster)s, member) etcdops_member_healthy{member!="", %(exporterSelector)s}
+      ||| % config,
+      'for': '15m',
+      labels: { severity: 'warning' },
+      annotations: {
+        description: (
+          'The exporter cannot fully check cluster %(clusterName)s (reason: {{ $labels.reason }}'
+          + '{{ with or $labels.url $labels.member $labels.collector }}, {{ . }}{{ end }}).'
+        ) % config,
+      },
+    },
+    {
+      alert: 'EtcdMonitoringDegraded',
+      expr: 'min by (%(cluster)s) (last_over_time(etcdops_exporter_config_last_reload_successful{%(exporterSelector)s}[2m])) == 0' % config,
+      'for': '15m',
+      labels: { severity: 'warning', reason: 'configuration' },
+      annotations: {
+        description: 'An exporter{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the previous one.' % config,
+      },
+    },
+  ];
+
+function(config) [
+  { name: 'etcdops-exporter-members', rules: members(config) + certificates(config) },
+  { name: 'etcdops-exporter-storage', rules: space(config) + backups(config) },
+  { name: 'etcdops-exporter-monitoring', rules: monitoring(config) },
 ]

@@ -1,21 +1,12 @@
 // Renders docs/alerts.md, which lists all alerts and the results of `make gallery` (gallery.json).
 function(groups, gallery)
   local page(name) = '[%s](runbooks/%s.md)' % [name, name];
-  local alerts = [r for g in groups for r in g.rules if std.objectHas(r, 'alert')];
-  local join(rules, field) = std.join(' or ', std.set([field(r) for r in rules]));
-  local works(rules, source) =
-    local matching = [r for r in rules if std.member(r.sources, source)];
-    local needsRemediator = source == 'exporter' && rules[0].sources == ['remediator'];
-    if needsRemediator then 'with a remediator'
-    else if matching == [] then ''
-    else std.get(std.get(matching[0], 'limits', {}), source, 'yes');
-  local row(rules) = '| %s | %s | %s | %s | %s | %s | %s |' % [
+  local alerts = [r for g in groups for r in g.rules];
+  local join(rules, label, separator) = std.join(separator, std.set([r.labels[label] for r in rules]));
+  local row(rules) = '| %s | %s | %s | %s |' % [
     page(rules[0].alert),
-    join(rules, function(r) r.labels.severity),
-    join(rules, function(r) if std.objectHas(r, 'for') then r['for'] else '0m'),
-    works(rules, 'exporter'),
-    works(rules, 'etcd'),
-    works(rules, 'apiserver'),
+    join(rules, 'severity', ' or '),
+    join(rules, 'source', ', '),
     rules[0].annotations.summary,
   ];
   local byName = [[r for r in alerts if r.alert == name] for name in std.set([r.alert for r in alerts])];
@@ -37,10 +28,8 @@ function(groups, gallery)
     '',
     'This page is generated from mixin/ by `make generate`. The thresholds are set in [config.libsonnet](../mixin/config.libsonnet). See [how to install the alerts](alerting.md).',
     '',
-    "The three source columns show which sources an alert works with. Each alert uses the first source that has data, as described in [the mixin's README](../mixin/README.md#how-the-sources-are-combined). An alert with several rules lists each severity and `for` duration. That duration is only part of the time until an alert fires. The comparison below shows the measured totals.",
-    '',
-    "| alert | severity | for | exporter | etcd's own metrics | API server | summary |",
-    '|---|---|---|---|---|---|---|',
+    '| alert | severity | sources | summary |',
+    '|---|---|---|---|',
   ] + rows + [
     '',
     "## Compared with etcd's own alerts",

@@ -75,13 +75,13 @@ var counterparts = []counterpart{
 	{
 		upstream: "etcdHighNumberOfFailedGRPCRequests",
 		severity: "warning",
-		ours:     "EtcdErrorBudgetBurn",
+		ours:     "EtcdRequestsFailing",
 		fault:    metrics{goodWrites: perMinute(989), failedWrites: perMinute(11)},
 	},
 	{
 		upstream: "etcdHighNumberOfFailedGRPCRequests",
 		severity: "critical",
-		ours:     "EtcdErrorBudgetBurn",
+		ours:     "EtcdRequestsFailing",
 		fault:    metrics{goodWrites: perMinute(949), failedWrites: perMinute(51)},
 	},
 	{
@@ -99,7 +99,7 @@ var counterparts = []counterpart{
 	{
 		upstream: "etcdHighNumberOfFailedProposals",
 		severity: "warning",
-		ours:     "EtcdErrorBudgetBurn",
+		ours:     "EtcdRequestsFailing",
 		fault:    metrics{failedProposals: perMinute(306)},
 		minutes:  35,
 	},

@@ -263,7 +263,7 @@ var faults = []fault{
 		before: 15 * time.Minute, // The alert compares with revisions that are five to nine minutes old.
 		lab:    single,
 		want:   []string{"EtcdRevisionRegressed"},
-		also:   []string{"EtcdQuorumLost", "EtcdErrorBudgetBurn"}, // These can fire during the restore.
+		also:   []string{"EtcdQuorumLost", "EtcdRequestsFailing"}, // These can fire during the restore.
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			return s.Lab.Restore(ctx, filepath.Join(s.BackupDir(), "script.db"))
 		},

@@ -264,12 +264,12 @@ func (e *experiment) check(setup string, fired []alert, want []string) {
 	}
 }
 
-// awaitResolved waits until no alert is firing, except EtcdErrorBudgetBurn, which looks back for hours.
+// awaitResolved waits until no alert is firing, except EtcdRequestsFailing, which looks back for hours.
 func (e *experiment) awaitResolved() {
 	must(e.t, stack.Await(e.t.Context(), e.scaled(2*time.Hour), "all alerts are resolved", func() error {
 		time.Sleep(pollInterval)
 		for id, a := range firing(e.t, e.stack.Prometheus) {
-			if a.Name() != "EtcdErrorBudgetBurn" {
+			if a.Name() != "EtcdRequestsFailing" {
 				return fmt.Errorf("%s is firing", id)
 			}
 		}

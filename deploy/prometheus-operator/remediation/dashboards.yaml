@@ -876,7 +876,7 @@ data:
                 "mode": "palette-classic"
               },
               "custom": {
-                "axisSoftMax": 0.2,
+                "axisSoftMax": 0.3,
                 "drawStyle": "line",
                 "lineWidth": 2,
                 "showPoints": "never",
@@ -895,7 +895,7 @@ data:
                   },
                   {
                     "color": "#F2CC0C",
-                    "value": 0.2
+                    "value": 0.3
                   }
                 ]
               },
