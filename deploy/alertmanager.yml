@@ -6,27 +6,25 @@
 # See docs/alerting.md for a command that does this.
 route:
   receiver: warning
-  group_by: [cluster, etcd_job, alertname]
+  group_by: [cluster, alertname]
   group_wait: 30s
   group_interval: 5m
   repeat_interval: 4h
   routes:
     # remediator: begin
     # These alerts trigger maintenance. Once an alert matches a route, it no longer goes to the root
-    # receiver, so operators get it through the severity routes below. Alerts that come from the
-    # API server or have an `etcd_job` label refer to an etcd that the remediator does not manage.
+    # receiver, so operators get it through the severity routes below.
     - matchers:
         - alertname=~"EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"
         - group=~"events|" # of all floods, only those of events
-        - source!="apiserver"
-        - etcd_job=""
+        - source="exporter"
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
       group_interval: 1m
       repeat_interval: 10m # the remediator forgets an alert after 30 minutes without a notification
       continue: true
-    - matchers: [alertname="EtcdQuotaLow", severity="critical", source!="apiserver", etcd_job=""]
+    - matchers: [alertname="EtcdQuotaLow", severity="critical", source="exporter"]
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
@@ -63,15 +61,11 @@ receivers:
 
 # Inhibited alerts do not reach the remediator either, so never inhibit an alert that triggers an action.
 inhibit_rules:
-  # A critical alert mutes the warning with the same name.
+  # A critical alert mutes the warning with the same name about the same object.
   - source_matchers: [severity="critical"]
-    target_matchers:
-      - severity="warning"
-      - alertname=~"EtcdCertificateExpiring|EtcdErrorBudgetBurn|EtcdQuotaLow"
-    equal: [cluster, etcd_job, alertname, member, url, role, subject]
-  # Quorum loss mutes the warnings that it causes.
-  - source_matchers: [alertname="EtcdQuorumLost"]
-    target_matchers:
-      - severity="warning"
-      - alertname=~"EtcdErrorBudgetBurn|EtcdLeaderChanges|EtcdMonitoringDegraded|EtcdRemediationBlocked|EtcdRequestsSlow"
-    equal: [cluster, etcd_job]
+    target_matchers: [severity="warning", alertname=~"EtcdCertificateExpiring|EtcdQuotaLow|EtcdRequestsFailing"]
+    equal: [alertname, cluster, namespace, job, source, member, instance, url, role, subject]
+  # If several sources report the same fault, the exporter's alert mutes the others.
+  - source_matchers: [source="exporter"]
+    target_matchers: [source=~"etcd|apiserver", reason=""]
+    equal: [alertname, cluster, severity]

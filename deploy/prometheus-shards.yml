@@ -9,11 +9,11 @@ global:
   evaluation_interval: 30s
 
 rule_files:
-  - alerts/*.yaml
+  - alerts/etcdops-exporter.yaml
+  - alerts/etcdops-etcd.yaml
 
 scrape_configs:
-  # The exporters' own metrics, including their cluster lists. The alerts use these lists to
-  # distinguish a removed cluster from an exporter that is down.
+  # The exporters' own metrics.
   - job_name: etcd_exporter
     static_configs:
       - targets: ['exporter-0:10379', 'exporter-1:10379', 'exporter-2:10379']
@@ -21,28 +21,28 @@ scrape_configs:
   # Each shard lists only its own clusters, so query each one directly, not through a load balancer.
   - job_name: etcd_cluster
     http_sd_configs:
-      - {url: 'http://exporter-0:10379/sd', refresh_interval: 1m}
-      - {url: 'http://exporter-1:10379/sd', refresh_interval: 1m}
-      - {url: 'http://exporter-2:10379/sd', refresh_interval: 1m}
+      - url: http://exporter-0:10379/sd
+      - url: http://exporter-1:10379/sd
+      - url: http://exporter-2:10379/sd
 
   - job_name: etcd
     http_sd_configs:
-      - {url: 'http://exporter-0:10379/sd/native', refresh_interval: 1m}
-      - {url: 'http://exporter-1:10379/sd/native', refresh_interval: 1m}
-      - {url: 'http://exporter-2:10379/sd/native', refresh_interval: 1m}
+      - url: http://exporter-0:10379/sd/native
+      - url: http://exporter-1:10379/sd/native
+      - url: http://exporter-2:10379/sd/native
     # Keep only the series that the alerts and dashboards use. This must match deploy/prometheus.yml.
     metric_relabel_configs:
       - source_labels: [__name__]
         action: keep
-        regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+        regex: "etcd_server_(id|has_leader|is_leader|is_learner|quota_backend_bytes)\
           |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
-          |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
-          |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
-          |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+          |etcd_mvcc_(db_total_size_.+|put_total|range_total)\
+          |etcd_debugging_mvcc_(current_revision|compact_revision|watcher_total|slow_watcher_total)\
+          |etcd_disk_(wal_fsync|backend_commit)_duration_seconds_(bucket|count)\
           |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
           |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
           |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
-          |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+          |go_gc_gomemlimit_bytes"
       # Drop administrative requests.
       - source_labels: [grpc_method]
         action: drop

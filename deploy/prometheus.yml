@@ -7,7 +7,13 @@ global:
   evaluation_interval: 30s
 
 rule_files:
-  - alerts/*.yaml
+  - alerts/etcdops-exporter.yaml
+  - alerts/etcdops-etcd.yaml
+  # remediator: begin
+  - alerts/etcdops-remediation.yaml
+  # remediator: end
+  # For a Kubernetes control plane that gives no access to etcd:
+  # - alerts/etcdops-apiserver.yaml
 
 alerting:
   alertmanagers:
@@ -15,10 +21,8 @@ alerting:
         - targets: ['127.0.0.1:9093']
 
 scrape_configs:
-  # The exporter's own metrics, including its cluster list. The alerts use this list to distinguish
-  # a removed cluster from an exporter that is down. With a single cluster, /metrics also contains
-  # that cluster's metrics. They are dropped here, because the etcd_cluster job scrapes them with a
-  # `cluster` label.
+  # The exporter's own metrics. With a single cluster, /metrics also contains that cluster's metrics.
+  # They are dropped here, because the etcd_cluster job scrapes them with a `cluster` label.
   - job_name: etcd_exporter
     static_configs:
       - targets: ['127.0.0.1:10379']
@@ -31,27 +35,25 @@ scrape_configs:
   - job_name: etcd_cluster
     http_sd_configs:
       - url: http://127.0.0.1:10379/sd
-        refresh_interval: 1m
 
   # etcd's own metrics for every endpoint. The exporter proxies them, so Prometheus does not need
   # an etcd client certificate.
   - job_name: etcd
     http_sd_configs:
       - url: http://127.0.0.1:10379/sd/native
-        refresh_interval: 1m
     # Keep only the series that alerts, dashboards and runbooks use. See docs/benchmarks.md for counts.
     metric_relabel_configs:
       - source_labels: [__name__]
         action: keep
-        regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+        regex: "etcd_server_(id|has_leader|is_leader|is_learner|quota_backend_bytes)\
           |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
-          |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
-          |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
-          |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+          |etcd_mvcc_(db_total_size_.+|put_total|range_total)\
+          |etcd_debugging_mvcc_(current_revision|compact_revision|watcher_total|slow_watcher_total)\
+          |etcd_disk_(wal_fsync|backend_commit)_duration_seconds_(bucket|count)\
           |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
           |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
           |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
-          |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+          |go_gc_gomemlimit_bytes"
       # Drop administrative requests.
       - source_labels: [grpc_method]
         action: drop
