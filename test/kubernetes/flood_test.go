@@ -27,7 +27,7 @@ import (
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
-// floodRunbook holds the shell commands from the EtcdKeysFlood runbook.
+// floodRunbook holds the shell commands from docs/operations/stop-a-flood.md.
 type floodRunbook struct {
 	chooseEvents  string
 	chooseReports string
@@ -44,8 +44,7 @@ type floodRunbook struct {
 // supports only `apply -f` and `delete -f`.
 func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
 	t.Helper()
-	page := string(read(t, filepath.Join(root, "docs", "runbooks", "EtcdKeysFlood.md")))
-	_, rest, _ := strings.Cut(page, "### Reject new objects")
+	rest := string(read(t, filepath.Join(root, "docs", "operations", "stop-a-flood.md")))
 
 	r := &floodRunbook{dir: t.TempDir()}
 	for _, block := range []*string{&r.chooseEvents, &r.chooseReports, &r.write, &r.apply, &r.remove} {
@@ -181,7 +180,7 @@ spec:
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
 `
 
-// TestAPIServerStopFlood follows the EtcdKeysFlood runbook for a custom resource and then for Events.
+// TestAPIServerStopFlood follows the handbook for a custom resource and then for Events.
 func TestAPIServerStopFlood(t *testing.T) {
 	a := newAPIServer(t, newWorld(t, lab.Options{Members: 1}))
 	r := newFloodRunbook(t, a)

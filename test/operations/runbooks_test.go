@@ -7,41 +7,81 @@ package operations
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-// prelude contains the definitions that docs/runbooks/README.md asks the reader to make. It omits the TLS
-// settings because the lab's members do not use TLS.
+// prelude puts the reader on db1, where the programs would find the local member by themselves.
 const prelude = `<!-- lab
-export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
+export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379
 mkdir -p /var/lib/etcd
-exporter() { etcd_exporter "$@"; }
 -->
 `
 
-// TestRunbooks runs a runbook's commands while the alert's fault is present. Each runbook for a
-// critical alert begins with a hidden block that causes the fault.
-func TestRunbooks(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(root, "docs", "runbooks", "*.md"))
+var (
+	faultBlock    = regexp.MustCompile(`(?ms)^<!-- lab\n.*?^-->\n`)
+	remediatorRun = regexp.MustCompile(`(?m)^etcd_remediator run .*`)
+
+	// commandFirst matches a title, at most one line of text, and a shell block.
+	commandFirst = regexp.MustCompile("^# \\w+\n\n(.+\n\n)?(<!--.*-->\n)?```sh\n")
+)
+
+// readRunbooks returns the text of each alert's runbook.
+func readRunbooks(t *testing.T) map[string]string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(root, "docs", "runbooks", "Etcd*.md"))
 	must(t, err)
 
-	tested := 0
+	runbooks := map[string]string{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must(t, err)
-		if !strings.Contains(string(text), "<!-- lab\n") {
+		runbooks[strings.TrimSuffix(filepath.Base(file), ".md")] = string(text)
+	}
+	return runbooks
+}
+
+// TestRunbooks runs a runbook's commands while the alert's fault is present. The runbook's first
+// hidden block causes the fault and runs before all other blocks. Every critical alert has one.
+func TestRunbooks(t *testing.T) {
+	tested := 0
+	for alert, text := range readRunbooks(t) {
+		fault := faultBlock.FindString(text)
+		if fault == "" {
 			continue
 		}
 
+		// The lab's members do not use TLS by default, and there is no terminal on which to confirm a run.
+		page := strings.Replace(text, fault, "", 1)
+		page = strings.ReplaceAll(page, "https://10.0.0.", "http://10.0.0.")
+		page = remediatorRun.ReplaceAllString(page, "$0 --yes")
+
 		tested++
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".md"), func(t *testing.T) {
+		t.Run(alert, func(t *testing.T) {
 			t.Parallel()
-			runPage(t, prelude+strings.ReplaceAll(string(text), "https://10.0.0.", "http://10.0.0."))
+			runPage(t, prelude+fault+page)
 		})
 	}
 
 	if tested < 8 {
 		t.Errorf("only %d runbooks are tested", tested)
+	}
+}
+
+func TestRunbooksAreShortAndStartWithACommand(t *testing.T) {
+	const maxAverageWords = 250
+
+	runbooks := readRunbooks(t)
+	words := 0
+	for alert, text := range runbooks {
+		words += len(strings.Fields(text))
+		if !commandFirst.MatchString(text) {
+			t.Errorf("%s does not start with a command", alert)
+		}
+	}
+
+	if words > maxAverageWords*len(runbooks) {
+		t.Errorf("the runbooks average %d words, want at most %d", words/len(runbooks), maxAverageWords)
 	}
 }
