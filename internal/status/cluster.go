@@ -41,7 +41,7 @@ const (
 // Summaries of problems that several checks can find.
 const (
 	summaryInconsistent = "Members have different data"
-	summaryMemberDown   = "A member is down or unhealthy"
+	summaryNoResponse   = "No endpoint is responding"
 	summaryUnchecked    = "Not all members could be checked"
 	summaryFile         = "A local file or directory could not be read"
 )
@@ -49,7 +49,7 @@ const (
 func (r *Report) checkQuorum(o *etcd.Observation) {
 	switch outage := o.Unavailable(); {
 	case outage != "":
-		p := r.add(Critical, "EtcdQuorumLost", "No endpoint is responding", "%s", outage)
+		p := r.add(Critical, "EtcdQuorumLost", summaryNoResponse, "%s", outage)
 		p.NextStep = "Check --etcd.endpoints (endpoints in a configuration file) and whether etcd is running. " +
 			"Do not restart a running member before you have checked the others."
 	case r.Quorum.Status == etcd.False:
@@ -117,7 +117,7 @@ func (r *Report) addMember(m etcd.MemberState) {
 	case m.Learner:
 		r.add(Warning, "EtcdMemberNotJoined", "A learner has not been promoted", "%s", m.DisplayName())
 	case health.Status == etcd.False:
-		r.add(Warning, "EtcdMemberDown", summaryMemberDown, "%s: %s", m.DisplayName(), health.Reason)
+		r.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %s", m.DisplayName(), health.Reason)
 	case m.URL == "":
 		p := r.AddUnknown("Not all members are monitored", "%s: %s", m.DisplayName(), health.Reason)
 		p.NextStep = "Configure one endpoint per member, or enable --etcd.discover (discover in a configuration file)."
@@ -153,8 +153,8 @@ func (r *Report) addEndpoint(o *etcd.Observation, e etcd.EndpointState) {
 	case e.Up() && e.MemberListErr != nil && !e.Status.Learner: // learners reject the request
 		r.AddUnknown(summaryUnchecked, "%s: %v", e.URL, e.MemberListErr)
 	case e.Up() || representsMember:
-	case health.Status == etcd.False && len(o.Members) == 0:
-		r.add(Warning, "EtcdMemberDown", summaryMemberDown, "%s: %s", e.URL, health.Reason)
+	case health.Status == etcd.False && len(o.Members) == 0 && !o.AnyUp():
+		r.add(Critical, "EtcdQuorumLost", summaryNoResponse, "%s: %s", e.URL, health.Reason)
 	case !e.Discovered || e.StateUnknown(): // a member need not be reachable at every URL that it advertises
 		r.AddUnknown(summaryUnchecked, "%s: %s", e.URL, health.Reason)
 	}
