@@ -108,10 +108,12 @@ func (o Options) checkPrometheus(ctx context.Context) error {
 		return nil
 	}
 
-	// Without the exporter's collectors, the rules read etcd's own metrics or those of the API servers.
-	query := "etcdops_endpoint_up"
-	if len(o.Exporters) == 0 || o.MetricsOnly {
-		query = "etcd_server_has_leader or apiserver_storage_size_bytes or apiserver_storage_db_total_size_in_bytes"
+	// Any source will do, unless the flags name one. The rules themselves report a source that has no series.
+	query := "etcdops_endpoint_up or etcd_server_has_leader or apiserver_storage_size_bytes"
+	if o.MetricsOnly {
+		query = "etcd_server_has_leader"
+	} else if len(o.Exporters) > 0 {
+		query = "etcdops_endpoint_up"
 	}
 
 	return checkEach(ctx, "Prometheus", []*url.URL{o.Prometheus}, config.HTTPClientConfig{}, func(get getFunc) error {
@@ -127,7 +129,7 @@ func (o Options) checkPrometheus(ctx context.Context) error {
 	})
 }
 
-// checkRules fails unless the etcdops alerts in Prometheus's response are evaluated and see nothing missing.
+// checkRules fails unless all etcdops alerts in Prometheus's response are evaluated and see nothing missing.
 func checkRules(body []byte) error {
 	var response struct {
 		Data struct {
@@ -141,14 +143,14 @@ func checkRules(body []byte) error {
 		return err
 	}
 
-	err := errors.New("has evaluated no etcdops rules: check that it loads them")
+	err := errors.New("has no etcdops rules: check that it loads them")
 	for _, group := range response.Data.Groups {
 		for _, r := range group.Rules {
 			switch watchesMonitoring := r.Name == "EtcdMonitoringDegraded"; {
 			case !strings.HasPrefix(group.Name, "etcdops-"):
-			case r.Health == "err" || (watchesMonitoring && r.State != "inactive"):
+			case r.Health != "ok" || (watchesMonitoring && r.State != "inactive"):
 				return fmt.Errorf("%s is %s, and its health is %s", r.Name, r.State, r.Health)
-			case r.Health == "ok": // other rules may have intervals that are too long to wait for
+			default:
 				err = nil
 			}
 		}

@@ -138,24 +138,29 @@ func joinAlerts(names []string) string {
 // contradictions returns an error if two series of a scrape say different things about the quorum.
 func contradictions(s *metrics) error {
 	isBelow := func(selector string, limit float64) bool { return len(s.find(selector)) > 0 && s.sum(selector) < limit }
-	looksLost := isBelow("cluster_failure_tolerance", 0) ||
-		isBelow("cluster_voters_healthy", s.sum("cluster_quorum_size")) ||
-		isBelow("cluster_has_leader", 1)
-
-	if looksLost && !isBelow("cluster_has_quorum", 1) {
+	if isBelow("cluster_failure_tolerance", 0) && !isBelow("cluster_has_quorum", 1) {
 		return fmt.Errorf("quorum is not known to be lost, but other series say so:\n%s", s.text)
 	}
 	return nil
 }
 
-// firingAlerts evaluates the rules in alerts/ on one scrape from each exporter, whose values last for 70 minutes.
+// ruleFiles returns the absolute paths of the rule files for the given sources.
+func ruleFiles(t *testing.T, sources ...string) (files []string) {
+	t.Helper()
+	for _, source := range sources {
+		file, err := filepath.Abs(filepath.Join(repositoryRoot, "alerts", "etcdops-"+source+".yaml"))
+		must(t, err)
+		files = append(files, file)
+	}
+	return files
+}
+
+// firingAlerts evaluates the default rules on one scrape from each exporter, whose values last for 70 minutes.
 // It returns the verdictAlerts that are firing at the end.
 func firingAlerts(t *testing.T, scrapes ...*metrics) string {
 	t.Helper()
 	promtool, err := stack.Tool(repositoryRoot, "promtool")
 	need.Tool(t, err)
-	rules, err := filepath.Abs(filepath.Join(repositoryRoot, "alerts", "*.yaml"))
-	must(t, err)
 
 	var inputs []any
 	for i, s := range scrapes {
@@ -190,7 +195,7 @@ func firingAlerts(t *testing.T, scrapes ...*metrics) string {
 	}
 
 	text, err := yaml.Marshal(map[string]any{
-		"rule_files":          []string{rules},
+		"rule_files":          ruleFiles(t, "exporter", "etcd"),
 		"evaluation_interval": "1m",
 		"tests":               []any{map[string]any{"interval": "1m", "input_series": inputs, "promql_expr_test": tests}},
 	})
@@ -238,18 +243,18 @@ func TestVerdictsAsMembersFail(t *testing.T) {
 	must(t, l.Member(2).Kill())
 	all.expect(t, "one member is down", verdict{
 		state: "warning", quorum: "yes", alerts: "EtcdMemberDown",
-		series: []string{"cluster_failure_tolerance 0", "cluster_voters_healthy 2"},
+		series: []string{"cluster_failure_tolerance 0", "sum(member_healthy) 2"},
 	})
 	perMember[0].expect(t, "the member that is down is out of view", verdict{
 		state: "unknown", quorum: "yes", alerts: "EtcdMonitoringDegraded",
-		series: []string{"cluster_failure_tolerance none", "cluster_members_unmonitored 2", "member_healthy 1"},
+		series: []string{"cluster_failure_tolerance none", `count(exporter_problem{reason="member"}) 2`, "member_healthy 1"},
 	})
 	expectTogether("one member is down, with one exporter per member", "EtcdMemberDown")
 
 	must(t, l.Member(1).Kill())
 	all.expect(t, "two members are down", verdict{
 		state: "critical", quorum: "no", alerts: "EtcdMemberDown EtcdQuorumLost",
-		series: []string{"cluster_failure_tolerance -2", "cluster_has_leader 0"},
+		series: []string{"cluster_failure_tolerance -2", "endpoint_has_leader 0"},
 	})
 	expectTogether("two members are down, with one exporter per member", "EtcdMemberDown EtcdQuorumLost")
 
@@ -261,7 +266,7 @@ func TestVerdictsAsMembersFail(t *testing.T) {
 	// Without a member list, there may be members at other addresses, but nobody can use these.
 	must(t, l.Member(0).Kill())
 	startObserver(t, flagsFor(l, urls...)...).expect(t, "all members are down from the start", verdict{
-		state: "critical", quorum: "unknown", alerts: "EtcdMemberDown EtcdQuorumLost",
+		state: "critical", quorum: "unknown", alerts: "EtcdQuorumLost",
 		series: []string{"cluster_members none", "cluster_failure_tolerance none"},
 	})
 }
@@ -271,7 +276,7 @@ func TestOwnProblemsAreUnknown(t *testing.T) {
 	t.Parallel()
 	blind := verdict{
 		state: "unknown", quorum: "unknown", alerts: "EtcdMonitoringDegraded",
-		series: []string{"member_healthy none", "endpoint_healthy none", "cluster_voters_healthy none"},
+		series: []string{"member_healthy none", "endpoint_healthy none", "cluster_failure_tolerance none"},
 	}
 
 	t.Run("no user", func(t *testing.T) {
@@ -473,7 +478,7 @@ func TestLostRevisions(t *testing.T) {
 		if len(s.find("member_diverged_revisions")) != 3 || s.sum("member_diverged_revisions") == 0 {
 			return errors.New("the members have not been compared")
 		}
-		return s.has("cluster_voters_healthy 2", fmt.Sprintf("member_healthy{member=%q} 0", follower.Name()))
+		return s.has("sum(member_healthy) 2", fmt.Sprintf("member_healthy{member=%q} 0", follower.Name()))
 	})
 }
 

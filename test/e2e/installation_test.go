@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/etcdops/etcdops/test/internal/need"
@@ -150,4 +152,43 @@ func TestInstallationWithAlerts(t *testing.T) {
 
 	must(t, s.Remediator.Stop())
 	installationFails(t, "connection refused", remediator)
+}
+
+// TestInstallationSources checks a Prometheus that scrapes only one source, with and without the rules of another one.
+func TestInstallationSources(t *testing.T) {
+	t.Parallel()
+	binary, err := stack.Tool(repositoryRoot, "prometheus")
+	need.Tool(t, err)
+
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	apiServer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+		fmt.Fprintln(w, `apiserver_storage_size_bytes{storage_cluster_id="etcd-0"} 1e6`)
+	}))
+	t.Cleanup(apiServer.Close)
+
+	sources := []struct{ name, job, url, other string }{
+		{name: "exporter", job: "etcd_exporter", url: startExporter(t, flagsFor(l, l.Endpoints()...)...).URL, other: "etcd"},
+		{name: "etcd", job: "etcd", url: l.Endpoints()[0], other: "exporter"},
+		{name: "apiserver", job: "apiserver", url: apiServer.URL, other: "etcd"},
+	}
+	for _, source := range sources {
+		startPrometheus := func(rules ...string) (flag string) {
+			config := writeConfig(t, fmt.Sprintf(`
+global: {scrape_interval: 2s, evaluation_interval: 1s}
+rule_files: [%s]
+scrape_configs: [{job_name: %s, static_configs: [{targets: [%q], labels: {cluster: prod}}]}]
+`, strings.Join(ruleFiles(t, rules...), ", "), source.job, strings.TrimPrefix(source.url, "http://")))
+
+			prometheus, err := stack.StartProgram(t.Context(), binary,
+				"--config.file="+config, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address=127.0.0.1:0")
+			must(t, err)
+			t.Cleanup(func() { check(t, prometheus.Stop()) })
+			return "--prometheus.url=" + prometheus.URL
+		}
+
+		matching, excessive := startPrometheus(source.name), startPrometheus(source.name, source.other)
+		installationPasses(t, matching)
+		installationFails(t, "EtcdMonitoringDegraded is pending", excessive)
+	}
 }
