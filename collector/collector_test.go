@@ -22,6 +22,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/limit"
 	"github.com/etcdops/etcdops/internal/metric"
 )
 
@@ -34,12 +35,12 @@ func specNamed(name string) Spec {
 }
 
 // gatherSeries returns the sample values in out, keyed by series, such as
-// endpoint_up{url="https://m1:2379"}. It fails the test if a sample is invalid or its metric is not listed
+// backup_files{store="local"}. It fails the test if a sample is invalid or its metric is not listed
 // in spec.
 func gatherSeries(t *testing.T, spec Spec, out *Output) map[string]float64 {
 	t.Helper()
 
-	families, err := out.samples.gather()
+	families, err := out.samples.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -286,6 +287,40 @@ func TestBackup(t *testing.T) {
 			`backup_restore_drill_recovery_seconds{phase="start etcd",store="local"}`: 1.5,
 			`backup_restore_drill_failures{reason="unknown_api",store="local"}`:       2,
 		})
+	})
+}
+
+// TestOldKeyCounts verifies that a scan that never finishes makes the keyspace collector fail.
+func TestOldKeyCounts(t *testing.T) {
+	tests := []struct {
+		interval, age time.Duration
+		fails         bool
+	}{
+		{interval: time.Minute, age: 29 * time.Minute},
+		{interval: time.Minute, age: 31 * time.Minute, fails: true},
+		{interval: time.Hour, age: 61 * time.Minute},
+	}
+	for _, test := range tests {
+		k := &Keyspace{count: KeyCount{Attempted: true, FinishedAt: time.Now().Add(-test.age)}}
+		k.Interval = test.interval
+		k.running = true
+
+		if err := k.update(nil, newOutput(nil)); (err != nil) != test.fails {
+			t.Errorf("%+v: got error %v", test, err)
+		}
+	}
+}
+
+// TestBusy verifies that a scrape reports when the cluster is still waiting for its turn to connect.
+func TestBusy(t *testing.T) {
+	s := NewScraper([]string{"status"}, Deps{Limits: Limits{Connecting: limit.New(1)}})
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+
+	got := gatherSeries(t, Spec{Metrics: ExporterMetrics}, &Output{samples: s.scrape(ctx, nil)})
+	checkSeries(t, got, map[string]float64{
+		`exporter_problem{collector="",member="",reason="busy",url=""}`: 1,
+		`exporter_collector_success{collector="etcd"}`:                  0,
 	})
 }
 

@@ -120,6 +120,18 @@ func TestClustersComeAndGo(t *testing.T) {
 			wantErr: "the role label is used",
 		},
 		{
+			name:    "a label that the targets use",
+			write:   map[string]string{"c/p.yml": clusterText("p", 2, "labels: {member: x}")},
+			want:    "m:1 p:1 failed:p",
+			wantErr: "the member label is used",
+		},
+		{
+			name:    "a label that the alerts use",
+			write:   map[string]string{"c/p.yml": clusterText("p", 2, "labels: {source: x}")},
+			want:    "m:1 p:1 failed:p",
+			wantErr: "the source label is used",
+		},
+		{
 			name:    "an internal label",
 			write:   map[string]string{"c/p.yml": clusterText("p", 2, "labels: {__address__: x}")},
 			want:    "m:1 p:1 failed:p",

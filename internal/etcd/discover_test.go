@@ -195,7 +195,7 @@ func TestDiscoverAddsAndRemovesEndpoints(t *testing.T) {
 		"http://127.0.0.1:1",    // loopback
 		"https://10.0.0.3:2379", // different scheme
 	))
-	want := "[{http://10.0.0.1:2379 false} {http://10.0.0.2:2379 true}]"
+	want := "[{http://10.0.0.1:2379 false } {http://10.0.0.2:2379 true a}]"
 	if got := fmt.Sprint(c.Endpoints()); got != want {
 		t.Errorf("endpoints = %s, want %s", got, want)
 	}

@@ -67,7 +67,7 @@ func TestRequests(t *testing.T) {
 			status:  200,
 			want: `[{"targets":["example.com"],"labels":{` +
 				`"__metrics_path__":"/native","__param_cluster":"one","__param_url":"http://127.0.0.1:1",` +
-				`"__scheme__":"http","cluster":"one","instance":"127.0.0.1:1","via":"etcd_exporter"}}]`,
+				`"__scheme__":"http","cluster":"one","instance":"127.0.0.1:1","member":"127.0.0.1:1","via":"etcd_exporter"}}]`,
 		},
 		{
 			name:    "external URL",

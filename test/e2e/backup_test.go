@@ -255,9 +255,9 @@ func TestEncryptedBackups(t *testing.T) {
 	e := startExporter(t, "--config.file="+config)
 
 	e.awaitSeries(t, "only the store without verification has a backup", "/metrics",
-		fmt.Sprintf(`backup_unverified_timestamp_seconds{store="trusted"} %d`, taken.Unix()),
+		fmt.Sprintf(`backup_accepted_timestamp_seconds{store="trusted"} %d`, taken.Unix()),
 		`backup_verified{store="checked"} 0`,
-		`backup_unverified_timestamp_seconds{store="checked"} none`,
+		`backup_accepted_timestamp_seconds{store="checked"} none`,
 		`backup_valid_timestamp_seconds none`,
 	)
 }

@@ -145,6 +145,7 @@ func TestDiscover(t *testing.T) {
 		s := e.scrape(t, "/metrics")
 		check(t, s.endpoints(urls[0], urls[2], harmless), s.up(urls[0], urls[2]), s.at(harmless, "endpoint_up 0"))
 	}
+	check(t, e.hasMemberLabel(t, urls[2], l.Member(2).Name()), e.hasMemberLabel(t, harmless, l.Member(1).Name()))
 
 	if n := forbidden.count.Load(); n > 0 || allowed.count.Load() == 0 {
 		t.Errorf("%d connections to forbidden addresses, %d to the allowed address", n, allowed.count.Load())
@@ -200,13 +201,14 @@ func TestWrongEndpoints(t *testing.T) {
 	revision := s.value(t, fmt.Sprintf("endpoint_revision{url=%q}", urls[0]))
 	check(t, s.up(other, urls[0], urls[1]), s.failing(), s.has(
 		`cluster_members{role="voter"} 3`,
-		"cluster_voters_healthy 2",
+		"sum(member_healthy) 2",
 		"cluster_failure_tolerance none",
-		"cluster_members_unmonitored 1",
-		"cluster_endpoints_unlisted 1",
-		`cluster_views{of="cluster_id"} 2`,
+		"count(exporter_problem) 1",
+		fmt.Sprintf(`exporter_problem{reason="member",member=%q,url=""} 1`, l.Member(2).Name()),
+		`distinct(endpoint_view{of="cluster_id"}) 2`,
 		fmt.Sprintf("cluster_revision %v", revision),
 	))
+	check(t, e.hasMemberLabel(t, duplicate, l.Member(0).Name()), e.hasMemberLabel(t, other, strings.TrimPrefix(other, "http://")))
 
 	// After a restore, the exporter forgets a compaction that the snapshot does not contain.
 	client, err := foreign.Client()
@@ -303,8 +305,9 @@ func TestHostileEndpoints(t *testing.T) {
 	t.Cleanup(endless.Close)
 	silent := "http://" + listen(t).Addr().String()
 	hostile := startHostileMember(t)
+	const unresolvable = "http://etcd..invalid:2379" // fails without a query to a name server
 
-	urls := []string{good, website.URL, endless.URL, silent, hostile}
+	urls := []string{good, website.URL, endless.URL, silent, hostile, unresolvable}
 	e := startExporter(t, "--etcd.endpoints="+strings.Join(urls, ","), "--etcd.discover", defaultScrapeTimeout)
 
 	for range 3 {
@@ -316,7 +319,8 @@ func TestHostileEndpoints(t *testing.T) {
 			s.down(website.URL, "not_etcd"),
 			s.down(endless.URL, "not_etcd"),
 			s.down(silent, "timeout"),
-			s.has(`cluster_members{role="voter"} 1`, "cluster_voters_healthy 1"),
+			s.down(unresolvable, "dns"),
+			s.has(`cluster_members{role="voter"} 1`, "member_healthy 1"),
 		)
 		if len(s.text) > 200<<10 {
 			t.Errorf("the scrape has %d bytes", len(s.text))

@@ -84,7 +84,7 @@ func (f followerFailure) othersHealthy(s *metrics) error {
 	return errors.Join(
 		s.up(f.others...),
 		s.failing(),
-		s.has("cluster_voters_healthy 2", "cluster_failure_tolerance 0", "cluster_has_leader 1"),
+		s.has("sum(member_healthy) 2", "cluster_failure_tolerance 0", "sum(endpoint_is_leader) 1", "exporter_problem none"),
 	)
 }
 
@@ -157,7 +157,7 @@ func testAllHang(t *testing.T, l *lab.Lab) {
 		must(t, m.Pause())
 	}
 	e.awaitGoroutines(t, 1, scanFrame)
-	check(t, e.quickScrape(t).has("cluster_has_leader 0", "cluster_failure_tolerance -2", `cluster_members{role="voter"} 3`))
+	check(t, e.quickScrape(t).has("cluster_has_quorum 0", "cluster_failure_tolerance -2", `cluster_members{role="voter"} 3`))
 
 	write(t, config, configWithScans(l)+"    probe_key: other\n")
 	check(t, e.reload(t).has(http.StatusOK))
@@ -224,8 +224,16 @@ func testFollowerKilled(t *testing.T, f followerFailure) {
 	}
 	check(t, e.get(t, "/native?cluster=lab&url="+url).has(http.StatusBadGateway, url, "refused"))
 
+	// An exporter that has never reached the member finds its name in the member list, if it can get one.
+	alone := startExporter(t, flagsFor(f.lab, url)...)
+	check(t,
+		e.hasMemberLabel(t, url, f.follower.Name()),
+		startExporter(t, flagsFor(f.lab, f.lab.Endpoints()...)...).hasMemberLabel(t, url, f.follower.Name()),
+		alone.hasMemberLabel(t, url, strings.TrimPrefix(url, "https://")),
+	)
+
 	must(t, f.follower.Restart(t.Context()), f.lab.WaitReady(t.Context()))
-	check(t, e.recovers(t, url))
+	check(t, e.recovers(t, url), alone.recovers(t, url), alone.hasMemberLabel(t, url, f.follower.Name()))
 }
 
 // testConnectionsLost reaches the follower through a proxy that silently drops the traffic on
@@ -255,7 +263,7 @@ func testLeaderHangs(t *testing.T, l *lab.Lab, e *exporter) {
 	s := e.scrape(t, "/metrics")
 	check(t,
 		s.down(leader.ClientURL(), "timeout"),
-		s.has("cluster_has_leader 1", `cluster_views{of="leader"} 1`, "cluster_voters_healthy 2"),
+		s.has("sum(endpoint_is_leader) 1", `distinct(endpoint_view{of="leader"}) 1`, "sum(member_healthy) 2"),
 	)
 
 	must(t, leader.Resume(), l.WaitReady(t.Context()))
@@ -351,5 +359,5 @@ func TestHash(t *testing.T) {
 	)
 
 	e.awaitSeries(t, "a comparison that is impossible fails", "/probe?cluster=partial",
-		"cluster_hash_consistent none", `exporter_collector_success{collector="hash"} 0`)
+		"cluster_hash_consistent none", `exporter_collector_success{collector="hash"} 0`, `exporter_problem{reason="collector",collector="hash"} 1`)
 }

@@ -68,6 +68,7 @@ func TestClusterFiles(t *testing.T) {
 
 	check(t, runExporter(t, f.flag(), "--config.check").failedWith("(cluster b)", "c.yml:1"))
 
+	const invalid = `exporter_problem{reason="cluster_configuration"} 1`
 	e := startExporter(t, f.flag())
 	await(t, "the valid cluster is up", func() error { return e.scrape(t, "/probe?cluster=a").up(url) })
 	check(t,
@@ -76,7 +77,7 @@ func TestClusterFiles(t *testing.T) {
 			`exporter_cluster_config_valid{name="b"} 0`,
 			`exporter_cluster_config_valid{name="c"} 0`,
 		),
-		e.scrape(t, "/probe?cluster=b").has(`exporter_cluster_config_valid{name="b"} 0`),
+		e.scrape(t, "/probe?cluster=b").has(`exporter_cluster_config_valid{name="b"} 0`, invalid),
 		e.get(t, "/sd/native").has(http.StatusOK, `"team":"red"`),
 		e.get(t, "/native?cluster=b&url="+url).has(http.StatusNotFound),
 		e.get(t, "/?cluster=b").has(http.StatusOK, "cert_file", "there is no data for the cluster"),
@@ -109,7 +110,8 @@ func TestClusterFiles(t *testing.T) {
 		kept := e.scrape(t, "/probe?cluster=a")
 		return errors.Join(
 			kept.up(url),
-			kept.has(`exporter_cluster_config_valid{name="a"} 0`),
+			kept.has(`exporter_cluster_config_valid{name="a"} 0`, invalid),
+			e.scrape(t, "/probe?cluster=b").has("exporter_problem none"),
 			e.scrape(t, "/probe?cluster=b").up(url),
 			e.scrape(t, "/probe?cluster=d").up(url),
 		)

@@ -168,9 +168,9 @@ func TestDisks(t *testing.T) {
 		return withDataDir("same") + fmt.Sprintf(", wal_dirs: {%q: %s}", url, walDir)
 	}
 
-	data := fmt.Sprint("endpoint_disk_size_bytes ", diskSize(t, dir))
-	wal := fmt.Sprint("endpoint_wal_disk_size_bytes ", diskSize(t, otherDisk))
-	const noWAL = "endpoint_wal_disk_free_bytes none"
+	data := fmt.Sprint(`endpoint_disk_size_bytes{disk="data"} `, diskSize(t, dir))
+	wal := fmt.Sprint(`endpoint_disk_size_bytes{disk="wal"} `, diskSize(t, otherDisk))
+	const noWAL = `endpoint_disk_free_bytes{disk="wal"} none`
 
 	tests := []struct {
 		cluster     string
@@ -216,6 +216,8 @@ func TestDisks(t *testing.T) {
 		}
 		return e.scrape(t, "/probe?cluster=manifest").has(`endpoint_disk_free_inodes{disk="wal"} ` + want)
 	})
+
+	check(t, e.scrape(t, "/probe?cluster=missing-wal-dir").has(`exporter_problem{reason="collector",collector="status"} 1`))
 
 	must(t, l.Member(0).Kill())
 	check(t, e.scrape(t, "/probe?cluster=manifest").has("endpoint_up 0", data, wal))

@@ -124,7 +124,7 @@ func TestLoad(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				return r.has(http.StatusOK, fmt.Sprintf("etcdops_endpoint_up{url=%q} 1\n", member.ClientURL()))
+				return r.has(http.StatusOK, fmt.Sprintf("etcdops_endpoint_up{member=%q,url=%q} 1\n", member.Name(), member.ClientURL()))
 			})
 		}
 		return &wave

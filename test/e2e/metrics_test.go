@@ -132,7 +132,8 @@ func (m *metrics) value(t testing.TB, selector string) float64 {
 }
 
 // has checks a list of expectations in the form "SELECTOR VALUE". Each selector must match exactly
-// one series with that value, or no series if the value is "none".
+// one series with that value, or no series if the value is "none". As in PromQL, sum(SELECTOR) and
+// count(SELECTOR) aggregate the series, and distinct(SELECTOR) counts their different values.
 func (m *metrics) has(series ...string) error {
 	var errs []error
 	for _, text := range series {
@@ -141,10 +142,10 @@ func (m *metrics) has(series ...string) error {
 		want := text[end+1:]
 
 		got := "none"
-		if found := m.find(selector); len(found) == 1 {
-			got = fmt.Sprint(valueOf(found[0]))
-		} else if len(found) > 1 {
-			got = fmt.Sprintf("in %d series", len(found))
+		if values := m.evaluate(selector); len(values) == 1 {
+			got = fmt.Sprint(values[0])
+		} else if len(values) > 1 {
+			got = fmt.Sprintf("in %d series", len(values))
 		}
 
 		if value, err := strconv.ParseFloat(want, 64); err == nil {
@@ -155,6 +156,25 @@ func (m *metrics) has(series ...string) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// evaluate returns the values of a selector or of an aggregation. See has.
+func (m *metrics) evaluate(expression string) (values []float64) {
+	function, selector, _ := strings.Cut(strings.TrimSuffix(expression, ")"), "(")
+	switch function {
+	case "sum":
+		return []float64{m.sum(selector)}
+	case "count":
+		return []float64{float64(len(m.find(selector)))}
+	case "distinct":
+		sorted := slices.Sorted(slices.Values(m.evaluate(selector)))
+		return []float64{float64(len(slices.Compact(sorted)))}
+	}
+
+	for _, series := range m.find(expression) {
+		values = append(values, valueOf(series))
+	}
+	return values
 }
 
 // at is like has but considers only the series of one endpoint.
@@ -187,6 +207,7 @@ func (m *metrics) up(urls ...string) error {
 		errs = append(errs, m.at(url,
 			"endpoint_up 1",
 			"endpoint_failure none",
+			"exporter_problem none",
 			`endpoint_healthy{check="linearizable_read"} 1`,
 			`endpoint_healthy{check="serializable_read"} 1`,
 		))
@@ -195,10 +216,10 @@ func (m *metrics) up(urls ...string) error {
 }
 
 // down returns an error unless the endpoint is down for the given reason and has none of the
-// metrics that require a response from the member.
+// metrics that require a response from the member. Some reasons must also be reported as the exporter's own problem.
 func (m *metrics) down(url, reason string) error {
 	names := slices.DeleteFunc(m.names(url), func(name string) bool {
-		return name == "endpoint_healthy" ||
+		return name == "endpoint_healthy" || name == "exporter_problem" ||
 			strings.HasPrefix(name, "certificate_") ||
 			strings.HasPrefix(name, "endpoint_disk_")
 	})
@@ -209,7 +230,12 @@ func (m *metrics) down(url, reason string) error {
 	if healthy := m.sum(fmt.Sprintf("endpoint_healthy{url=%q}", url)); healthy != 0 {
 		return fmt.Errorf("%s is down but reported as healthy", url)
 	}
-	return m.at(url, "endpoint_up 0", fmt.Sprintf("endpoint_failure{reason=%q} 1", reason))
+
+	problem := "exporter_problem none"
+	if slices.Contains([]string{"tls", "auth", "dns", "not_etcd"}, reason) {
+		problem = fmt.Sprintf(`exporter_problem{reason=%q,member="",collector=""} 1`, reason)
+	}
+	return m.at(url, "endpoint_up 0", fmt.Sprintf("endpoint_failure{reason=%q} 1", reason), problem)
 }
 
 // endpoints returns an error unless the exporter reports exactly these endpoints.
@@ -252,4 +278,23 @@ func (e *exporter) recovers(t testing.TB, urls ...string) error {
 	t.Helper()
 	e.scrape(t, "/metrics")
 	return e.scrape(t, "/metrics").up(urls...)
+}
+
+// hasMemberLabel returns an error unless all of an endpoint's series and its target in /sd/native have the member label.
+func (e *exporter) hasMemberLabel(t testing.TB, url, member string) error {
+	t.Helper()
+	s := e.scrape(t, "/metrics")
+	for _, name := range s.names(url) {
+		for _, series := range s.find(fmt.Sprintf("%s{url=%q}", name, url)) {
+			if got := labelsOf(series)["member"]; strings.HasPrefix(name, "endpoint_") && got != member {
+				return fmt.Errorf("%s of %s has the member label %q, want %q", name, url, got, member)
+			}
+		}
+	}
+
+	_, address, _ := strings.Cut(url, "://")
+	return errors.Join(
+		s.at(url, fmt.Sprintf("count(endpoint_up{member=%q}) 1", member)),
+		e.get(t, "/sd/native").has(http.StatusOK, fmt.Sprintf(`"instance":%q,"member":%q`, address, member)),
+	)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,47 +18,22 @@ import (
 	"github.com/etcdops/etcdops/tools/lab/etcdbin"
 )
 
-// endpointMetrics is the sorted list of metrics that every endpoint has while it is up.
-var endpointMetrics = []string{
-	"certificate_not_after_timestamp_seconds",
-	"certificate_not_before_timestamp_seconds",
-	"endpoint_check_duration_seconds",
-	"endpoint_clock_skew_error_seconds",
-	"endpoint_clock_skew_seconds",
-	"endpoint_db_in_use_bytes",
-	"endpoint_db_quota_bytes",
-	"endpoint_db_size_bytes",
-	"endpoint_disk_free_bytes",
-	"endpoint_disk_size_bytes",
-	"endpoint_has_leader",
-	"endpoint_healthy",
-	"endpoint_info",
-	"endpoint_is_leader",
-	"endpoint_is_learner",
-	"endpoint_raft_applied_index",
-	"endpoint_raft_index",
-	"endpoint_raft_term",
-	"endpoint_revision",
-	"endpoint_up",
-	"endpoint_view",
-}
-
 // agreeingVoters is what the exporter reports about three running voters that agree with each other.
 var agreeingVoters = []string{
-	"cluster_voters_healthy 3",
-	"cluster_has_leader 1",
-	"cluster_endpoints_unlisted 0",
-	"cluster_members_unmonitored 0",
-	`cluster_views{of="membership"} 1`,
-	`cluster_views{of="leader"} 1`,
-	`cluster_views{of="cluster_id"} 1`,
+	"sum(member_healthy) 3",
+	"sum(endpoint_is_leader) 1",
+	"count(endpoint_view) 9",
+	`distinct(endpoint_view{of="membership"}) 1`,
+	`distinct(endpoint_view{of="leader"}) 1`,
+	`distinct(endpoint_view{of="cluster_id"}) 1`,
+	"exporter_problem none",
 }
 
 // healthyCluster is what the exporter reports when three agreeing voters are the only members.
 var healthyCluster = append([]string{
 	`cluster_members{role="voter"} 3`,
 	`cluster_members{role="learner"} 0`,
-	"cluster_members_unstarted 0",
+	`member_info{member=""} none`,
 	"cluster_quorum_size 2",
 	"cluster_failure_tolerance 1",
 }, agreeingVoters...)
@@ -102,8 +76,6 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-var reservedLabels = regexp.MustCompile(`[{,](endpoint|instance|job|namespace|pod|service|container|cluster)=`)
-
 func testHealthy(t *testing.T, l *lab.Lab, e *exporter, version string) {
 	storageVersion := ""
 	if version >= "3.6" {
@@ -129,25 +101,17 @@ func testHealthy(t *testing.T, l *lab.Lab, e *exporter, version string) {
 		s.failing(),
 		s.has(healthyCluster...),
 		s.has("exporter_rpc_errors_total none", "exporter_config_last_reload_successful 1"),
+		s.has("count(alarm_active) 6"), // NOSPACE and CORRUPT for each of three members
 	)
 
 	for i, quotaBytes := range []int{quota, smallQuota, quota} {
 		checkHealthyMember(t, s, l.Member(i), version, quotaBytes)
 	}
 
-	if n := s.sum("endpoint_is_leader"); n != 1 {
-		t.Errorf("%v leaders, want 1", n)
-	}
-	if n := len(s.find("alarm_active")); n != 6 { // NOSPACE and CORRUPT for each of three members
-		t.Errorf("%d alarm series, want 6", n)
-	}
 	for role, want := range map[string]int{"server": 3, "peer": 3, "client": 1, "issuer": 1} {
 		if n := len(s.find(fmt.Sprintf("%s{role=%q}", notAfter, role))); n != want {
 			t.Errorf("%d %s certificates, want %d", n, role, want)
 		}
-	}
-	if found := reservedLabels.FindString(s.text); found != "" {
-		t.Errorf("a metric has the label %s, which is reserved for the scrape configuration", found)
 	}
 }
 
@@ -155,12 +119,9 @@ func checkHealthyMember(t *testing.T, s *metrics, m *lab.Member, version string,
 	url := m.ClientURL()
 	id := fmt.Sprintf("%x", m.ID())
 
-	want := slices.Clone(endpointMetrics)
-	if version == "3.4.23" {
-		want = append(want, "endpoint_known_issue")
-		slices.Sort(want)
-	}
-	dependsOnHost := func(name string) bool { return name == "endpoint_disk_free_inodes" }
+	want := slices.DeleteFunc(goldenEndpointMetrics(t), func(name string) bool {
+		return name == "endpoint_failure" || name == "exporter_problem" || (name == "endpoint_known_issue" && version != "3.4.23")
+	})
 	if got := slices.DeleteFunc(s.names(url), dependsOnHost); !slices.Equal(got, want) {
 		t.Errorf("%s has the metrics %q, want %q", url, got, want)
 	}
@@ -168,7 +129,6 @@ func checkHealthyMember(t *testing.T, s *metrics, m *lab.Member, version string,
 	check(t, checkClockSkew(s, url, 0))
 	check(t, s.at(url,
 		"endpoint_has_leader 1",
-		"endpoint_is_learner 0",
 		fmt.Sprintf("endpoint_db_quota_bytes %d", quotaBytes),
 		fmt.Sprintf("endpoint_info{member=%q,member_id=%q,version=%q} 1", m.Name(), id, version),
 		fmt.Sprintf("endpoint_revision %v", s.value(t, "cluster_revision")),
@@ -176,7 +136,6 @@ func checkHealthyMember(t *testing.T, s *metrics, m *lab.Member, version string,
 	check(t, s.has(
 		fmt.Sprintf(`member_info{member_id=%q,member=%q,peer_urls=%q,client_urls=%q,learner="false"} 1`,
 			id, m.Name(), m.PeerURL(), url),
-		fmt.Sprintf("member_started{member_id=%q} 1", id),
 		fmt.Sprintf(`alarm_active{member_id=%q,member=%q,alarm="CORRUPT"} 0`, id, m.Name()),
 	))
 
@@ -303,14 +262,16 @@ func testQuorumLost(t *testing.T, l *lab.Lab, e *exporter) {
 	urls := l.Endpoints()
 	lost := []string{
 		`cluster_members{role="voter"} 3`,
-		"cluster_voters_healthy 0",
+		"sum(member_healthy) 0",
 		"cluster_quorum_size 2",
 		"cluster_failure_tolerance -2",
-		`cluster_views{of="leader"} 0`,
+		"cluster_has_quorum 0",
+		"endpoint_view none",
+		"exporter_problem none",
 	}
 
 	must(t, l.Member(1).Kill(), l.Member(2).Kill())
-	await(t, "the last member loses its leader", func() error { return e.quickScrape(t).has("cluster_has_leader 0") })
+	await(t, "the last member loses its leader", func() error { return e.quickScrape(t).has("endpoint_has_leader 0") })
 	s := e.scrape(t, "/metrics", timeoutHeader, "5") // the linearizable read hangs until the timeout
 	check(t,
 		s.has(lost...),
@@ -328,6 +289,9 @@ func testQuorumLost(t *testing.T, l *lab.Lab, e *exporter) {
 	must(t, l.Member(0).Kill())
 	s = e.scrape(t, "/metrics")
 	check(t, s.has(lost...), s.has("cluster_revision none"), s.down(urls[0], "refused"))
+	for _, m := range l.Members() {
+		check(t, e.hasMemberLabel(t, m.ClientURL(), m.Name()))
+	}
 
 	for _, m := range l.Members() {
 		must(t, m.Restart(t.Context()))
@@ -352,10 +316,9 @@ func testMembership(t *testing.T, l *lab.Lab, e *exporter) {
 				s.failing(),
 				s.has(series...),
 				s.has(agreeingVoters...),
-				s.has(`cluster_members{role="learner"} 1`),
+				s.has(`cluster_members{role="learner"} 1`, fmt.Sprintf(`member_info{member=%q,learner="true"} 1`, learner.Name())),
 				s.at(learner.ClientURL(),
 					"endpoint_up 1",
-					"endpoint_is_learner 1",
 					"endpoint_has_leader 1",
 					`endpoint_healthy{check="serializable_read"} 1`,
 					`endpoint_healthy{check="linearizable_read"} none`,
@@ -365,7 +328,7 @@ func testMembership(t *testing.T, l *lab.Lab, e *exporter) {
 	}
 	awaitMembership("the learner is visible",
 		`cluster_members{role="voter"} 3`,
-		"cluster_members_unstarted 0",
+		`member_info{member=""} none`,
 		"cluster_quorum_size 2",
 		"cluster_failure_tolerance 1",
 	)
@@ -374,10 +337,9 @@ func testMembership(t *testing.T, l *lab.Lab, e *exporter) {
 	must(t, err)
 	awaitMembership("the unstarted member is visible",
 		`cluster_members{role="voter"} 4`,
-		"cluster_members_unstarted 1",
 		"cluster_quorum_size 3",
 		"cluster_failure_tolerance 0",
-		fmt.Sprintf(`member_started{member_id="%x"} 0`, id),
+		fmt.Sprintf(`member_info{member_id="%x",member=""} 1`, id),
 	)
 }
 
@@ -437,6 +399,11 @@ func TestClockSkew(t *testing.T) {
 		must(t, checkClocks(s, initialError)) // no scrape may lose an estimate
 		return checkClocks(s, 50*time.Millisecond)
 	})
+
+	// The exporter doubts its own clock only if no member agrees with it.
+	check(t, e.scrape(t, "/metrics").has("exporter_problem none"))
+	outvoted := startExporter(t, flagsFor(l, l.Endpoints()[1:]...)...)
+	outvoted.awaitSeries(t, "the exporter's clock differs", "/metrics", `exporter_problem{reason="clock"} 1`)
 
 	// The median is the correct clock, so the other two differ from it.
 	text := runStatus(t, flagsFor(l, l.Endpoints()...), exitWarning, "EtcdClockSkew", l.Endpoints()[2]+": by at least")

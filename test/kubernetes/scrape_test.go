@@ -126,7 +126,7 @@ func TestNodeIsMonitored(t *testing.T) {
 
 		c := client{t: t, address: p.start(), secret: w.secret(o, exporter)}
 		c.await(exporterURL+"/metrics",
-			`etcdops_endpoint_up{url="`+w.lab.Endpoints()[0]+`"} 1`,
+			`etcdops_endpoint_up{member="`+w.lab.Member(0).Name()+`",url="`+w.lab.Endpoints()[0]+`"} 1`,
 			"etcdops_endpoint_disk_free_bytes{",
 			`etcdops_certificate_not_after_timestamp_seconds{role="apiserver"`,
 			`etcdops_backup_files{store="local"} 1`)
