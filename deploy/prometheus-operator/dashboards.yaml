@@ -11,7 +11,7 @@ data:
               "uid": "${datasource}"
             },
             "enable": true,
-            "expr": "1000 * max by (cluster, action) (\n  etcdops_remediation_last_success_timestamp_seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n) > 0\n",
+            "expr": "1000 * max by (cluster, action) (\n  etcdops_remediation_last_success_timestamp_seconds{cluster=\"$exporter_cluster\"}\n) > 0\n",
             "iconColor": "purple",
             "name": "Remediation runs",
             "step": "1m",
@@ -25,7 +25,7 @@ data:
               "uid": "${datasource}"
             },
             "enable": true,
-            "expr": "max(max by (member) (\n  (increase(etcd_server_leader_changes_seen_total{job=~\".*etcd\"}[2m]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n or max by (member) (\n  (changes(etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }[2m]))\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) > 0",
+            "expr": "max(increase(etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[2m]) or changes(etcdops_endpoint_is_leader{cluster=\"$exporter_cluster\"}[2m])) > 0",
             "iconColor": "orange",
             "name": "Leader changes",
             "step": "1m",
@@ -87,7 +87,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
+          "description": "The status describes the members and does not depend on alerts:\n\n- **down**: The cluster has no quorum, or all members are unhealthy.\n- **no writes**: An alarm is active, so etcd rejects writes.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **API only**: Only the API server's metrics are available.\n- **healthy**: All members are healthy.\n",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -103,29 +103,21 @@ data:
                     },
                     "1": {
                       "color": "#8E8E8E",
-                      "text": "no alerts"
+                      "text": "API only"
                     },
                     "2": {
-                      "color": "#3274D9",
-                      "text": "pending"
-                    },
-                    "3": {
-                      "color": "#F2CC0C",
-                      "text": "warning"
-                    },
-                    "4": {
                       "color": "#8E8E8E",
                       "text": "unknown"
                     },
-                    "5": {
+                    "3": {
                       "color": "#FF780A",
                       "text": "degraded"
                     },
-                    "6": {
+                    "4": {
                       "color": "#E02F44",
-                      "text": "critical"
+                      "text": "no writes"
                     },
-                    "7": {
+                    "5": {
                       "color": "#E02F44",
                       "text": "down"
                     }
@@ -180,7 +172,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "7 * group by (cluster, etcd_job) (max by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) == 0)\nor\nmax by (cluster, etcd_job) (\n  6 * (cluster_member_alarm:etcdops_alarm_active:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 1)\n  or\n  label_replace(\n    5 * group by (cluster, etcd_job) (cluster:etcdops_unhealthy:sum{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} > 0)\n    or 4 * group by (cluster, etcd_job) (cluster_member_id:etcd_peer_connected:max{etcd_job!=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 1\nunless on (cluster, etcd_job, server_id) cluster_member:etcd_server_id:info\n)\n    or 4 * (min by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) < bool 1)\n    or group by (cluster, etcd_job) (cluster:apiserver_storage_size_bytes:unmonitored{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} unless cluster:etcdops_exporter:expected)\n    or 4 * (cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor on (cluster)\ngroup by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\n),\n    \"from\", \"members\", \"\", \"\"\n  )\n  or\n  (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\nor 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\nor 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n) and on (cluster, etcd_job) cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or\n  cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} * on () group_left max((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\nor 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\nor 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n)\nunless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n and on () etcdops:single_cluster:info)\n  or\n  cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} * on (cluster) group_left max by (cluster) ((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\nor 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\nor 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n)\nunless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n)\n)",
+              "expr": "5 * group by () (max by () (max by (member) (etcdops_member_healthy{cluster=\"$exporter_cluster\"})\nor 0.5 * group by (member) (etcdops_member_info{learner=\"false\", cluster=\"$exporter_cluster\"})\nor on () max by (member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=\"$exporter_cluster\"} or on (member) etcdops_endpoint_up{cluster=\"$exporter_cluster\"} * 0 + 0.5)\nor on () max by ($member) (etcd_server_has_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})\n) == 0 or max by () (etcdops_cluster_has_quorum{cluster=\"$exporter_cluster\"}) == 0)\nor 4 * group by () ((max by () (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=\"$exporter_cluster\"} > 0 or etcdops_alarm_active{cluster=\"$exporter_cluster\"})\nor 2 * group by () (increase(grpc_server_handled_total{grpc_code=\"DataLoss\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 0)\nor group by () (etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} > 0) >= 1)\nor group by () (increase(grpc_server_handled_total{grpc_code=\"ResourceExhausted\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 2) unless sum by () (rate(etcd_mvcc_put_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0\n) > 0)\nor ceil(3 - 3 * min by () (max by (member) (etcdops_member_healthy{cluster=\"$exporter_cluster\"})\nor 0.5 * group by (member) (etcdops_member_info{learner=\"false\", cluster=\"$exporter_cluster\"})\nor on () max by (member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=\"$exporter_cluster\"} or on (member) etcdops_endpoint_up{cluster=\"$exporter_cluster\"} * 0 + 0.5)\nor on () max by ($member) (etcd_server_has_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})\n or 0.5 * group by () (count by () (up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})\n<= max by () (max_over_time(sum without (Remote) (etcd_network_active_peers{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})[$__range:5m]))\n)))\nor 2 * (group by () (\n  last_over_time(etcdops_exporter_collector_success{cluster=\"$exporter_cluster\"}[$__range])\n  or etcdops_exporter_problem{cluster=\"$exporter_cluster\"}\n  or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster!=\"\", cluster=\"$exporter_cluster\"} == 0\n)\nor group by () (last_over_time(up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__range]))\n)\nor group by () (apiserver_storage_size_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"})",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -198,7 +190,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of voting members that are known to be healthy. Alert: EtcdQuorumLost.",
+          "description": "Number of voting members that are known to have a quorum. Alert: EtcdQuorumLost.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -255,7 +247,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum(floor((cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) != 0.5))",
+              "expr": "sum by () (floor((max by (member) (etcdops_member_healthy{cluster=\"$exporter_cluster\"})\nor 0.5 * group by (member) (etcdops_member_info{learner=\"false\", cluster=\"$exporter_cluster\"})\nor on () max by (member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=\"$exporter_cluster\"} or on (member) etcdops_endpoint_up{cluster=\"$exporter_cluster\"} * 0 + 0.5)\nor on () max by ($member) (etcd_server_has_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})\n) != 0.5))",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -350,7 +342,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max(2 * cluster_member_alarm:etcdops_alarm_active:max{alarm=\"CORRUPT\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor cluster_member_alarm:etcdops_alarm_active:max{alarm=\"NOSPACE\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n) or -group(cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 1)",
+              "expr": "max by () (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=\"$exporter_cluster\"} > 0 or etcdops_alarm_active{cluster=\"$exporter_cluster\"})\nor 2 * group by () (increase(grpc_server_handled_total{grpc_code=\"DataLoss\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 0)\nor group by () (etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} > 0) >= 1)\nor group by () (increase(grpc_server_handled_total{grpc_code=\"ResourceExhausted\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 2) unless sum by () (rate(etcd_mvcc_put_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0\n or -group(etcd_server_has_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -433,7 +425,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max(cluster_member:etcdops_quota:used{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "expr": "max(max by (member) (etcdops_endpoint_db_size_bytes{cluster=\"$exporter_cluster\"} / etcdops_endpoint_db_quota_bytes{cluster=\"$exporter_cluster\"})\nor on () max by ($member) (etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} > 0))\nor on () max by () (apiserver_storage_size_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"}) / 8589934592\n)",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -451,7 +443,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Percentage of requests that failed with a server error in the last five minutes. Streams, administrative requests, and client errors are excluded.",
+          "description": "Percentage of recent reads and writes that failed with a server error.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -471,7 +463,11 @@ data:
                   },
                   {
                     "color": "#F2CC0C",
-                    "value": 0.0010000000000000009
+                    "value": 0.01
+                  },
+                  {
+                    "color": "#E02F44",
+                    "value": 0.05
                   }
                 ]
               },
@@ -512,7 +508,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "cluster:etcd_errors:ratio_5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+              "expr": "sum by () (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))\n/ (sum by () (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])) > 0)",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -595,7 +591,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max(time() - cluster_store:etcdops_backup_timestamp_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor 10000000000 + 0 * cluster_store:etcdops_backup_interval_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+              "expr": "max(time() - max by (store) (etcdops_backup_accepted_timestamp_seconds{cluster=\"$exporter_cluster\"})\nor 10000000000 * group by (store) (etcdops_backup_interval_seconds{cluster=\"$exporter_cluster\"})\n)",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -627,7 +623,7 @@ data:
                 "inspect": false,
                 "minWidth": 70
               },
-              "noValue": "no alert is firing or pending",
+              "noValue": "no alerts, or no rules are loaded",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -654,44 +650,24 @@ data:
                   },
                   {
                     "id": "custom.width",
-                    "value": 85
+                    "value": 80
                   },
                   {
                     "id": "mappings",
                     "value": [
                       {
                         "options": {
-                          "0": {
-                            "color": "#009E73",
-                            "text": "healthy"
-                          },
                           "1": {
-                            "color": "#8E8E8E",
-                            "text": "no alerts"
-                          },
-                          "2": {
                             "color": "#3274D9",
                             "text": "pending"
                           },
-                          "3": {
+                          "2": {
                             "color": "#F2CC0C",
                             "text": "warning"
                           },
-                          "4": {
-                            "color": "#8E8E8E",
-                            "text": "unknown"
-                          },
-                          "5": {
-                            "color": "#FF780A",
-                            "text": "degraded"
-                          },
-                          "6": {
+                          "3": {
                             "color": "#E02F44",
                             "text": "critical"
-                          },
-                          "7": {
-                            "color": "#E02F44",
-                            "text": "down"
                           }
                         },
                         "type": "value"
@@ -763,7 +739,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (alertname, subject) (label_replace(label_join(\n  label_replace((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n  ) and ALERTS{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n   and ALERTS{cluster=\"$cluster_label\"}\n  or (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n   and on () etcdops:single_cluster:info, \"peer\", \"to $1\", \"peer\", \"(.+)\"),\n  \"subject\", \" \", \"member\", \"member_id\", \"peer\", \"disk\", \"group\", \"store\", \"role\", \"subject\", \"url\", \"of\", \"action\", \"check\", \"reason\", \"collector\", \"prefix\"\n), \"subject\", \"$1\", \"subject\", \" *(.*?) *\")\n)",
+              "expr": "max by (alertname, subject) (label_replace(label_join(label_replace(label_join(\n  label_replace(3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\", source!=\"etcd\", cluster=\"$exporter_cluster\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", source!=\"etcd\", cluster=\"$exporter_cluster\"}\n  or ALERTS{alertname=~\"Etcd.+\", source!=\"etcd\", cluster=\"$exporter_cluster\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\", source=\"etcd\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", source=\"etcd\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\"}\n  or ALERTS{alertname=~\"Etcd.+\", source=\"etcd\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\"}, \"To\", \"to $1\", \"To\", \"(.+)\"),\n  \"member\", \";\", \"member\", \"instance\"), \"member\", \"$1\", \"member\", \";?([^;]*).*\"),\n  \"subject\", \" \", \"member\", \"member_id\", \"To\", \"disk\", \"resource\", \"group\", \"store\", \"role\", \"subject\", \"url\", \"of\", \"action\", \"check\", \"reason\", \"collector\"\n), \"subject\", \"$1\", \"subject\", \" *(.*?) *\")\n)",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -898,6 +874,10 @@ data:
                           "0.5": {
                             "color": "#8E8E8E",
                             "text": "unknown"
+                          },
+                          "0.75": {
+                            "color": "#FF780A",
+                            "text": "no writes"
                           },
                           "1": {
                             "color": "#009E73",
@@ -1115,7 +1095,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n)",
+              "expr": "clamp_max(max by (member) (label_replace(max by (member) (etcdops_member_healthy{cluster=\"$exporter_cluster\"})\nor 0.5 * group by (member) (etcdops_member_info{learner=\"false\", cluster=\"$exporter_cluster\"})\nor on () max by (member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=\"$exporter_cluster\"} or on (member) etcdops_endpoint_up{cluster=\"$exporter_cluster\"} * 0 + 0.5)\nor on () max by ($member) (etcd_server_has_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})\n, \"member\", \"$1\", \"$member\", \"(.+)\")), scalar(0.75 * group((max by () (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=\"$exporter_cluster\"} > 0 or etcdops_alarm_active{cluster=\"$exporter_cluster\"})\nor 2 * group by () (increase(grpc_server_handled_total{grpc_code=\"DataLoss\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 0)\nor group by () (etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} > 0) >= 1)\nor group by () (increase(grpc_server_handled_total{grpc_code=\"ResourceExhausted\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 2) unless sum by () (rate(etcd_mvcc_put_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0\n) > 0) or vector(1)))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -1128,7 +1108,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (\n  (etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } - etcdops_endpoint_is_learner)\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n or max by (member) (\n  (etcd_server_is_leader{job=~\".*etcd\"} - etcd_server_is_learner)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+              "expr": "-group by (member) (etcdops_member_info{learner=\"true\", cluster=\"$exporter_cluster\"})\nor max by (member) (etcdops_endpoint_is_leader{cluster=\"$exporter_cluster\"})\nor on () max by (member) (label_replace(etcd_server_is_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_server_is_learner, \"member\", \"$1\", \"$member\", \"(.+)\"))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -1141,7 +1121,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (member) (1 - cluster_member_peer:etcd_peer_connected:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "expr": "max by (member) (max by (instance) (sum without (Remote, peer) ((1 - etcd_network_active_peers{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}) * on (Remote) group_left (peer)\ntopk by (Remote) (1, label_join(label_join(etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"Remote\", \"\", \"server_id\"), \"peer\", \"\", \"$member\"))\n)) * on (instance) group_right () (\n  etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} * on (server_id) group_left (member)\n  group by (server_id, member) (label_join(etcdops_member_info{member!=\"\", cluster=\"$exporter_cluster\"}, \"server_id\", \"\", \"member_id\"))\n  or on (instance) label_join(etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"member\", \"\", \"$member\")\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -1154,7 +1134,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) ((2 * cluster_member_alarm:etcdops_alarm_active:max{alarm=\"CORRUPT\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor cluster_member_alarm:etcdops_alarm_active:max{alarm=\"NOSPACE\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n) and on (member) cluster_member_alarm:etcdops_alarm_active:max{member!=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "expr": "max by (member) (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=\"$exporter_cluster\"} > 0 or etcdops_alarm_active{cluster=\"$exporter_cluster\"})",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -1167,7 +1147,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (cluster_member:etcdops_db_size_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "expr": "max by (member) (etcdops_endpoint_db_size_bytes{cluster=\"$exporter_cluster\"})\nor on () max by (member) (label_replace(etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"member\", \"$1\", \"$member\", \"(.+)\"))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -1180,7 +1160,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (cluster_member:etcd_wal_fsync_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}) >= 0",
+              "expr": "max by (member) (max by (instance) (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])) >= 0) * on (instance) group_right () (\n  etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} * on (server_id) group_left (member)\n  group by (server_id, member) (label_join(etcdops_member_info{member!=\"\", cluster=\"$exporter_cluster\"}, \"server_id\", \"\", \"member_id\"))\n  or on (instance) label_join(etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"member\", \"\", \"$member\")\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -1256,7 +1236,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "A member is healthy if it serves a linearizable read. Without the exporter, it is healthy if it can be scraped and has a leader.",
+          "description": "A member is healthy if it serves a linearizable read and no alarm is active. Without the exporter, it must be scraped and have a leader.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1277,6 +1257,10 @@ data:
                     "0.5": {
                       "color": "#8E8E8E",
                       "text": "unknown"
+                    },
+                    "0.75": {
+                      "color": "#FF780A",
+                      "text": "no writes"
                     },
                     "1": {
                       "color": "#009E73",
@@ -1325,7 +1309,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n)",
+              "expr": "clamp_max(max by (member) (label_replace(max by (member) (etcdops_member_healthy{cluster=\"$exporter_cluster\"})\nor 0.5 * group by (member) (etcdops_member_info{learner=\"false\", cluster=\"$exporter_cluster\"})\nor on () max by (member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=\"$exporter_cluster\"} or on (member) etcdops_endpoint_up{cluster=\"$exporter_cluster\"} * 0 + 0.5)\nor on () max by ($member) (etcd_server_has_leader{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"})\n, \"member\", \"$1\", \"$member\", \"(.+)\")), scalar(0.75 * group((max by () (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=\"$exporter_cluster\"} > 0 or etcdops_alarm_active{cluster=\"$exporter_cluster\"})\nor 2 * group by () (increase(grpc_server_handled_total{grpc_code=\"DataLoss\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 0)\nor group by () (etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} > 0) >= 1)\nor group by () (increase(grpc_server_handled_total{grpc_code=\"ResourceExhausted\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 2) unless sum by () (rate(etcd_mvcc_put_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0\n) > 0) or vector(1)))",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -1408,11 +1392,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "cluster_member:etcd_wal_fsync_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} >= 0",
+              "expr": "max by ($member) (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])) >= 0)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
-              "legendFormat": "{{member}}",
+              "legendFormat": "{{$member}}",
               "range": true,
               "refId": "A"
             }
@@ -1426,7 +1410,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "99th percentile of the round-trip time between members. The dashed line is the EtcdPeerUnreachable threshold.",
+          "description": "99th percentile of the round-trip time between running members. The dashed line is the EtcdPeerUnreachable threshold.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1441,7 +1425,7 @@ data:
                 }
               },
               "min": 0,
-              "noValue": "needs peers and etcd's own metrics",
+              "noValue": "needs etcd's own metrics from two members",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -1491,11 +1475,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "cluster_member_peer:etcd_round_trip_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+              "expr": "max by ($member, peer) ((histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])) >= 0) * on (To) group_left (peer)\ntopk by (To) (1, label_join(label_join(etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"To\", \"\", \"server_id\"), \"peer\", \"\", \"$member\"))\n)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
-              "legendFormat": "{{member}} to {{peer}}",
+              "legendFormat": "{{$member}} to {{peer}}",
               "range": true,
               "refId": "A"
             }
@@ -1579,7 +1563,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (member) (label_replace(cluster_member:etcdops_quota:used{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}, \"member\", \"database\", \"member\", \"\"))",
+              "expr": "label_replace(max by (member) (label_replace(max by (member) (etcdops_endpoint_db_size_bytes{cluster=\"$exporter_cluster\"} / etcdops_endpoint_db_quota_bytes{cluster=\"$exporter_cluster\"})\nor on () max by ($member) (etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\", via=\"\"} > 0))\nor on () max by () (apiserver_storage_size_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"}) / 8589934592\n, \"member\", \"$1\", \"$member\", \"(.+)\")), \"member\", \"database\", \"member\", \"\")",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -1597,7 +1581,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight resources whose key count has risen the most above its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
+          "description": "The resources whose key count has risen the most above its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1647,13 +1631,26 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "((max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))) - (min_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m])\n  * (count_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m]) >= bool scalar(count_over_time(group(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))[1h:1m])))\n  ))\nand topk(8, max_over_time(((max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))) - (min_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m])\n  * (count_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m]) >= bool scalar(count_over_time(group(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))[1h:1m])))\n  ))[$__range:$__interval] @ end()))",
+              "expr": "label_replace(label_replace(topk(8, max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0) - min_over_time(max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0)[1h:1m])\n* (count_over_time(max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0)[1h:1m]) >= bool scalar(count_over_time(group(max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0))[1h:1m]))))\n, \"group\", \"(others)\", \"group\", \"__other__\"), \"group\", \"(no group)\", \"group\", \"__leaf__\")",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
               "legendFormat": "{{group}}",
               "range": true,
               "refId": "A"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "(topk(8, max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} or on () apiserver_storage_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}) - min_over_time(max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} or on () apiserver_storage_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"})[1h:1m])\n* (count_over_time(max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} or on () apiserver_storage_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"})[1h:1m]) >= bool scalar(count_over_time(group(max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} or on () apiserver_storage_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}))[1h:1m]))))\n) unless on () max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0)",
+              "format": "time_series",
+              "instant": false,
+              "interval": "30s",
+              "legendFormat": "{{resource}} {{group}}",
+              "range": true,
+              "refId": "B"
             }
           ],
           "title": "New keys by resource",
@@ -1714,7 +1711,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(max by (group) (etcdops_keyspace_group_keys{prefix=~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))\nand topk(8, max_over_time((max by (group) (etcdops_keyspace_group_keys{prefix=~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))[$__range:$__interval] @ end()))",
+              "expr": "label_replace(label_replace((max by (group) (etcdops_keyspace_group_keys{prefix=~\".+/events/\", cluster=\"$exporter_cluster\"} > 0))\nand topk(8, max_over_time((max by (group) (etcdops_keyspace_group_keys{prefix=~\".+/events/\", cluster=\"$exporter_cluster\"} > 0))[$__range:$__interval] @ end()))\n, \"group\", \"(others)\", \"group\", \"__other__\"), \"group\", \"(no group)\", \"group\", \"__leaf__\")",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -1742,7 +1739,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Request rate over five minutes, excluding streams, administrative requests, and client errors.",
+              "description": "Rate of reads and writes, excluding client errors.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -1791,7 +1788,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "sum by (grpc_method) (cluster_member_method:etcd_requests:increase5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}) / 300",
+                  "expr": "sum by (grpc_method) (max by ($member, grpc_method, grpc_code) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))) > 0",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -1809,7 +1806,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Rate of server errors over five minutes. Client errors are not included. Alert: EtcdErrorBudgetBurn.",
+              "description": "Rate of server errors. Client errors are not included. Alert: EtcdRequestsFailing.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -1859,7 +1856,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster:etcd_failures:increase5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} / 300",
+                  "expr": "sum(max by ($member, grpc_method, grpc_code) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -1872,11 +1869,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member_method:etcd_failures:increase5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} / 300",
+                  "expr": "sum by ($member, grpc_method) (max by ($member, grpc_method, grpc_code) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))) > 0",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} {{grpc_method}}",
+                  "legendFormat": "{{$member}} {{grpc_method}}",
                   "range": true,
                   "refId": "B"
                 }
@@ -1939,11 +1936,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcdops_read_seconds:median{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "min by (member) (etcdops_endpoint_check_duration_seconds{check=\"linearizable_read\", cluster=\"$exporter_cluster\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} read, median",
+                  "legendFormat": "{{member}} read",
                   "range": true,
                   "refId": "A"
                 },
@@ -1952,11 +1949,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_request_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) (histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{grpc_method=~\"Range|Put|DeleteRange|Txn\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])) >= 0)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} p99",
+                  "legendFormat": "{{$member}} p99",
                   "range": true,
                   "refId": "B"
                 },
@@ -1965,7 +1962,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster:apiserver_etcd_request_seconds:mean{cluster=\"$cluster_label\", }\nor cluster:apiserver_etcd_request_seconds:mean{} and on () etcdops:single_cluster:info",
+                  "expr": "sum(rate(etcd_request_duration_seconds_sum{operation!~\"list.*\", cluster=\"$cluster_label\", job=~\".*apiservers?\"}[$__rate_interval]))\n/ sum(rate(etcd_request_duration_seconds_count{operation!~\"list.*\", cluster=\"$cluster_label\", job=~\".*apiservers?\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2033,11 +2030,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_slow_apply_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (rate(etcd_server_slow_apply_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} applies",
+                  "legendFormat": "{{$member}} applies",
                   "range": true,
                   "refId": "A"
                 },
@@ -2046,11 +2043,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_slow_read_indexes_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (rate(etcd_server_slow_read_indexes_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} reads",
+                  "legendFormat": "{{$member}} reads",
                   "range": true,
                   "refId": "B"
                 }
@@ -2114,11 +2111,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"Watch\", job=~\".*etcd\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"Watch\", job=~\".*etcd\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (grpc_server_started_total{grpc_method=\"Watch\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}\n- sum without (grpc_code) (grpc_server_handled_total{grpc_method=\"Watch\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} watch",
+                  "legendFormat": "{{$member}} watch",
                   "range": true,
                   "refId": "A"
                 },
@@ -2127,11 +2124,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"LeaseKeepAlive\", job=~\".*etcd\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"LeaseKeepAlive\", job=~\".*etcd\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (grpc_server_started_total{grpc_method=\"LeaseKeepAlive\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}\n- sum without (grpc_code) (grpc_server_handled_total{grpc_method=\"LeaseKeepAlive\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} lease",
+                  "legendFormat": "{{$member}} lease",
                   "range": true,
                   "refId": "B"
                 }
@@ -2195,11 +2192,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_watchers:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) (etcd_debugging_mvcc_watcher_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 },
@@ -2208,11 +2205,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_slow_watchers:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) (etcd_debugging_mvcc_slow_watcher_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} slow",
+                  "legendFormat": "{{$member}} slow",
                   "range": true,
                   "refId": "B"
                 }
@@ -2275,11 +2272,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_received_bytes_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (sum without (From, To) (rate(etcd_network_client_grpc_received_bytes_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -2342,11 +2339,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_sent_bytes_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (sum without (From, To) (rate(etcd_network_client_grpc_sent_bytes_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -2369,6 +2366,202 @@ data:
           },
           "id": 16,
           "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "WAL fsyncs that took over 1.024 s, heartbeats that the leader sent late, and elections. If stalls precede the elections, the disk of that member is the cause. Late heartbeats without stalls suggest a lack of CPU. With the exporter, failed elections count too. Alerts: EtcdDiskSlow, EtcdLeaderChanges.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 3,
+                    "drawStyle": "bars",
+                    "fillOpacity": 70,
+                    "lineWidth": 2,
+                    "showPoints": "never",
+                    "stacking": {
+                      "group": "A",
+                      "mode": "normal"
+                    }
+                  },
+                  "decimals": 0,
+                  "min": 0,
+                  "noValue": "needs the exporter or etcd's own metrics",
+                  "unit": "short"
+                },
+                "overrides": [
+                  {
+                    "matcher": {
+                      "id": "byRegexp",
+                      "options": "elections"
+                    },
+                    "properties": [
+                      {
+                        "id": "color",
+                        "value": {
+                          "fixedColor": "purple",
+                          "mode": "fixed"
+                        }
+                      }
+                    ]
+                  }
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 22
+              },
+              "id": 1600,
+              "interval": "30s",
+              "maxDataPoints": 100,
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "sum"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Total",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by ($member) ((etcd_disk_wal_fsync_duration_seconds_count{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_disk_wal_fsync_duration_seconds_count{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval)\n- ignoring (le) (etcd_disk_wal_fsync_duration_seconds_bucket{le=\"1.024\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_disk_wal_fsync_duration_seconds_bucket{le=\"1.024\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) > 0)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{$member}} fsync stalls",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by ($member) ((etcd_server_heartbeat_send_failures_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_server_heartbeat_send_failures_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) > 0)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{$member}} missed heartbeats",
+                  "range": true,
+                  "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max((etcdops_endpoint_raft_term{cluster=\"$exporter_cluster\"} - etcdops_endpoint_raft_term{cluster=\"$exporter_cluster\"} offset $__interval) >= 0)\nor max((etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) >= 0)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "elections",
+                  "range": true,
+                  "refId": "C"
+                }
+              ],
+              "title": "Stalls and elections",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Leader changes and member restarts in the preceding 24 hours. A member that restarts also sees a new leader.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 5,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 22
+              },
+              "id": 1601,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "round(max(increase(etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[1d])))",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "new leaders",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by ($member) (changes(process_start_time_seconds{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[1d]))",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{$member}} restarts",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Leader changes in a day",
+              "transparent": false,
+              "type": "timeseries"
+            },
             {
               "datasource": {
                 "type": "prometheus",
@@ -2400,7 +2593,7 @@ data:
                       "type": "value"
                     }
                   ],
-                  "noValue": "needs peers and etcd's own metrics",
+                  "noValue": "needs etcd's own metrics from two members",
                   "unit": "none"
                 },
                 "overrides": [
@@ -2411,9 +2604,9 @@ data:
                 "h": 6,
                 "w": 12,
                 "x": 0,
-                "y": 22
+                "y": 28
               },
-              "id": 1600,
+              "id": 1602,
               "interval": "30s",
               "options": {
                 "alignValue": "left",
@@ -2439,11 +2632,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member_peer:etcd_peer_connected:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member, peer) ((etcd_network_active_peers{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}) * on (Remote) group_left (peer)\ntopk by (Remote) (1, label_join(label_join(etcd_server_id{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"Remote\", \"\", \"server_id\"), \"peer\", \"\", \"$member\"))\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} to {{peer}}",
+                  "legendFormat": "{{$member}} to {{peer}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -2494,9 +2687,9 @@ data:
                 "h": 6,
                 "w": 12,
                 "x": 12,
-                "y": 22
+                "y": 28
               },
-              "id": 1601,
+              "id": 1603,
               "interval": "30s",
               "options": {
                 "alignValue": "left",
@@ -2522,7 +2715,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (of) (etcdops_endpoint_view{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\n== bool min by (of) (etcdops_endpoint_view{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "max by (of) (etcdops_endpoint_view{cluster=\"$exporter_cluster\"}) == bool min by (of) (etcdops_endpoint_view{cluster=\"$exporter_cluster\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2535,7 +2728,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min(etcdops_cluster_hash_consistent{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "min(etcdops_cluster_hash_consistent{cluster=\"$exporter_cluster\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2576,9 +2769,9 @@ data:
                 "h": 6,
                 "w": 12,
                 "x": 0,
-                "y": 28
+                "y": 34
               },
-              "id": 1602,
+              "id": 1604,
               "interval": "30s",
               "options": {
                 "legend": {
@@ -2602,11 +2795,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_committed_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (rate(etcd_server_proposals_committed_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} committed",
+                  "legendFormat": "{{$member}} committed",
                   "range": true,
                   "refId": "A"
                 },
@@ -2615,11 +2808,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_applied_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (rate(etcd_server_proposals_applied_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} applied",
+                  "legendFormat": "{{$member}} applied",
                   "range": true,
                   "refId": "B"
                 },
@@ -2628,11 +2821,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_failed_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (rate(etcd_server_proposals_failed_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} failed",
+                  "legendFormat": "{{$member}} failed",
                   "range": true,
                   "refId": "C"
                 }
@@ -2670,9 +2863,9 @@ data:
                 "h": 6,
                 "w": 12,
                 "x": 12,
-                "y": 28
+                "y": 34
               },
-              "id": 1603,
+              "id": 1605,
               "interval": "30s",
               "options": {
                 "legend": {
@@ -2696,11 +2889,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (etcd_server_proposals_pending{job=~\".*etcd\"})\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (etcd_server_proposals_pending{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -2714,22 +2907,20 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Elections, leader changes, and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.",
+              "description": "Bytes per second received from other members.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
                     "mode": "palette-classic"
                   },
                   "custom": {
-                    "axisSoftMax": 4,
                     "drawStyle": "line",
                     "lineWidth": 2,
                     "showPoints": "never"
                   },
-                  "decimals": 0,
                   "min": 0,
-                  "noValue": "no data",
-                  "unit": "short"
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "Bps"
                 },
                 "overrides": [
     
@@ -2737,11 +2928,11 @@ data:
               },
               "gridPos": {
                 "h": 6,
-                "w": 12,
+                "w": 8,
                 "x": 0,
-                "y": 34
+                "y": 40
               },
-              "id": 1604,
+              "id": 1606,
               "interval": "30s",
               "options": {
                 "legend": {
@@ -2765,55 +2956,16 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster:etcdops_elections:increase15m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) (sum without (From, To) (rate(etcd_network_peer_received_bytes_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "elections in 15 minutes",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
-                },
-                {
-                  "datasource": {
-                    "type": "prometheus",
-                    "uid": "${datasource}"
-                  },
-                  "expr": "sum(cluster_member:etcd_restarts:increase15m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
-                  "format": "time_series",
-                  "instant": false,
-                  "interval": "30s",
-                  "legendFormat": "restarts in 15 minutes",
-                  "range": true,
-                  "refId": "B"
-                },
-                {
-                  "datasource": {
-                    "type": "prometheus",
-                    "uid": "${datasource}"
-                  },
-                  "expr": "max(cluster_member:etcd_leader_changes:increase15m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
-                  "format": "time_series",
-                  "instant": false,
-                  "interval": "30s",
-                  "legendFormat": "new leaders in 15 minutes",
-                  "range": true,
-                  "refId": "C"
-                },
-                {
-                  "datasource": {
-                    "type": "prometheus",
-                    "uid": "${datasource}"
-                  },
-                  "expr": "max(max by (member) (\n  (round(increase(etcd_server_leader_changes_seen_total{job=~\".*etcd\"}[1d])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n)",
-                  "format": "time_series",
-                  "instant": false,
-                  "interval": "30s",
-                  "legendFormat": "new leaders in a day",
-                  "range": true,
-                  "refId": "D"
                 }
               ],
-              "title": "Elections",
+              "title": "Peer traffic in",
               "transparent": false,
               "type": "timeseries"
             },
@@ -2822,7 +2974,74 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Absolute difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
+              "description": "Bytes per second sent to other members.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "Bps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 8,
+                "x": 8,
+                "y": 40
+              },
+              "id": 1607,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by ($member) (sum without (From, To) (rate(etcd_network_peer_sent_bytes_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])))",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{$member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Peer traffic out",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2860,11 +3079,11 @@ data:
               },
               "gridPos": {
                 "h": 6,
-                "w": 12,
-                "x": 12,
-                "y": 34
+                "w": 8,
+                "x": 16,
+                "y": 40
               },
-              "id": 1605,
+              "id": 1608,
               "interval": "30s",
               "options": {
                 "legend": {
@@ -2888,7 +3107,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcdops_clock_difference:seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "clamp_min(min by (member) (\n  abs(etcdops_endpoint_clock_skew_seconds{cluster=\"$exporter_cluster\"} - ignoring (url, member) group_left quantile without (url, member) (0.5, etcdops_endpoint_clock_skew_seconds{cluster=\"$exporter_cluster\"}))\n  - etcdops_endpoint_clock_skew_error_seconds{cluster=\"$exporter_cluster\"}\n), 0)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2898,140 +3117,6 @@ data:
                 }
               ],
               "title": "Clock skew",
-              "transparent": false,
-              "type": "timeseries"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "description": "Bytes per second received from other members.",
-              "fieldConfig": {
-                "defaults": {
-                  "color": {
-                    "mode": "palette-classic"
-                  },
-                  "custom": {
-                    "drawStyle": "line",
-                    "lineWidth": 2,
-                    "showPoints": "never"
-                  },
-                  "min": 0,
-                  "noValue": "needs peers and etcd's own metrics",
-                  "unit": "Bps"
-                },
-                "overrides": [
-    
-                ]
-              },
-              "gridPos": {
-                "h": 6,
-                "w": 12,
-                "x": 0,
-                "y": 40
-              },
-              "id": 1606,
-              "interval": "30s",
-              "options": {
-                "legend": {
-                  "calcs": [
-                    "lastNotNull"
-                  ],
-                  "displayMode": "table",
-                  "placement": "right",
-                  "showLegend": true,
-                  "sortBy": "Last *",
-                  "sortDesc": true
-                },
-                "tooltip": {
-                  "mode": "multi",
-                  "sort": "desc"
-                }
-              },
-              "targets": [
-                {
-                  "datasource": {
-                    "type": "prometheus",
-                    "uid": "${datasource}"
-                  },
-                  "expr": "max by (member) (\n  (sum without (From) (rate(etcd_network_peer_received_bytes_total{job=~\".*etcd\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
-                  "format": "time_series",
-                  "instant": false,
-                  "interval": "30s",
-                  "legendFormat": "{{member}}",
-                  "range": true,
-                  "refId": "A"
-                }
-              ],
-              "title": "Peer traffic in",
-              "transparent": false,
-              "type": "timeseries"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "description": "Bytes per second sent to other members.",
-              "fieldConfig": {
-                "defaults": {
-                  "color": {
-                    "mode": "palette-classic"
-                  },
-                  "custom": {
-                    "drawStyle": "line",
-                    "lineWidth": 2,
-                    "showPoints": "never"
-                  },
-                  "min": 0,
-                  "noValue": "needs peers and etcd's own metrics",
-                  "unit": "Bps"
-                },
-                "overrides": [
-    
-                ]
-              },
-              "gridPos": {
-                "h": 6,
-                "w": 12,
-                "x": 12,
-                "y": 40
-              },
-              "id": 1607,
-              "interval": "30s",
-              "options": {
-                "legend": {
-                  "calcs": [
-                    "lastNotNull"
-                  ],
-                  "displayMode": "table",
-                  "placement": "right",
-                  "showLegend": true,
-                  "sortBy": "Last *",
-                  "sortDesc": true
-                },
-                "tooltip": {
-                  "mode": "multi",
-                  "sort": "desc"
-                }
-              },
-              "targets": [
-                {
-                  "datasource": {
-                    "type": "prometheus",
-                    "uid": "${datasource}"
-                  },
-                  "expr": "max by (member) (\n  (sum without (To) (rate(etcd_network_peer_sent_bytes_total{job=~\".*etcd\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
-                  "format": "time_series",
-                  "instant": false,
-                  "interval": "30s",
-                  "legendFormat": "{{member}}",
-                  "range": true,
-                  "refId": "A"
-                }
-              ],
-              "title": "Peer traffic out",
               "transparent": false,
               "type": "timeseries"
             }
@@ -3103,7 +3188,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcdops_db_size_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by (member) (etcdops_endpoint_db_size_bytes{cluster=\"$exporter_cluster\"})\nor on () max by (member) (label_replace(etcd_mvcc_db_total_size_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"member\", \"$1\", \"$member\", \"(.+)\"))\nor on () max(apiserver_storage_size_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3116,26 +3201,13 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcdops_db_in_use_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by (member) (etcdops_endpoint_db_in_use_bytes{cluster=\"$exporter_cluster\"})\nor on () max by (member) (label_replace(etcd_mvcc_db_total_size_in_use_in_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, \"member\", \"$1\", \"$member\", \"(.+)\"))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
                   "legendFormat": "{{member}} in use",
                   "range": true,
                   "refId": "B"
-                },
-                {
-                  "datasource": {
-                    "type": "prometheus",
-                    "uid": "${datasource}"
-                  },
-                  "expr": "cluster:apiserver_storage_size_bytes:unmonitored{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
-                  "format": "time_series",
-                  "instant": false,
-                  "interval": "30s",
-                  "legendFormat": "file",
-                  "range": true,
-                  "refId": "C"
                 }
               ],
               "title": "Database size",
@@ -3212,11 +3284,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_backend_commit_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} >= 0",
+                  "expr": "max by ($member) (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval])) >= 0)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -3242,7 +3314,7 @@ data:
                     "showPoints": "never"
                   },
                   "min": 0,
-                  "noValue": "needs data_dirs, or metrics of the node or the volume",
+                  "noValue": "needs the exporter with data_dirs",
                   "unit": "bytes"
                 },
                 "overrides": [
@@ -3279,7 +3351,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member_disk:etcdops_disk_free_bytes:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "min by (member, disk) (etcdops_endpoint_disk_free_bytes{cluster=\"$exporter_cluster\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3309,7 +3381,7 @@ data:
                     "showPoints": "never"
                   },
                   "min": 0,
-                  "noValue": "no data",
+                  "noValue": "needs the exporter or etcd's own metrics",
                   "unit": "short"
                 },
                 "overrides": [
@@ -3346,7 +3418,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster:etcdops_revision:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max(etcdops_cluster_revision{cluster=\"$exporter_cluster\"} or on () etcd_debugging_mvcc_current_revision{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3359,7 +3431,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster:etcdops_revision:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} - cluster:etcdops_compact_revision:max",
+                  "expr": "max(etcdops_cluster_revision{cluster=\"$exporter_cluster\"} or on () etcd_debugging_mvcc_current_revision{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})\n- max(etcdops_cluster_compact_revision{cluster=\"$exporter_cluster\"} or on () clamp_min(etcd_debugging_mvcc_compact_revision{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}, 0))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3440,13 +3512,26 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))\nand topk(8, max_over_time((max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))[$__range:$__interval] @ end()))",
+                  "expr": "label_replace(label_replace((max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0))\nand topk(8, max_over_time((max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0))[$__range:$__interval] @ end()))\n, \"group\", \"(others)\", \"group\", \"__other__\"), \"group\", \"(no group)\", \"group\", \"__leaf__\")",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
                   "legendFormat": "{{group}}",
                   "range": true,
                   "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "((max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} or on () apiserver_storage_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}))\nand topk(8, max_over_time((max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} or on () apiserver_storage_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}))[$__range:$__interval] @ end()))\n) unless on () max by (group) (etcdops_keyspace_group_keys{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"} > 0)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{resource}} {{group}}",
+                  "range": true,
+                  "refId": "B"
                 }
               ],
               "title": "Keys by resource",
@@ -3507,13 +3592,26 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "(max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_objects{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_size_estimate_bytes{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))\nand topk(8, max_over_time((max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_objects{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"}\n  or apiserver_resource_size_estimate_bytes{job=~\".*apiservers?\"} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))[$__range:$__interval] @ end()))",
+                  "expr": "(max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} * (apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"} > 0)))\nand topk(8, max_over_time((max by (resource, group) (apiserver_resource_objects{cluster=\"$cluster_label\", job=~\".*apiservers?\"} * (apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"} > 0)))[$__range:$__interval] @ end()))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{group}}",
+                  "legendFormat": "{{resource}} {{group}}",
                   "range": true,
                   "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "label_replace(label_replace((max by (group) (etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"}\n  and on (instance, store) topk by (store) (1, etcdops_backup_timestamp_seconds{cluster=\"$exporter_cluster\"})) > 0 unless on () apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"})\nand topk(8, max_over_time((max by (group) (etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$exporter_cluster\"}\n  and on (instance, store) topk by (store) (1, etcdops_backup_timestamp_seconds{cluster=\"$exporter_cluster\"})) > 0 unless on () apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", job=~\".*apiservers?\"})[$__range:$__interval] @ end()))\n, \"group\", \"(others)\", \"group\", \"__other__\"), \"group\", \"(no group)\", \"group\", \"__leaf__\")",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{group}} (last backup)",
+                  "range": true,
+                  "refId": "B"
                 }
               ],
               "title": "Bytes by resource",
@@ -3539,7 +3637,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Resident memory and the lowest known memory limit. The database size is added to GOMEMLIMIT, which does not cover the memory-mapped file. Alert: EtcdMemoryHigh.",
+              "description": "Resident memory, and GOMEMLIMIT if it is set (etcd 3.6 or later). The database size is added to the limit, which does not cover the memory-mapped file. Alert: EtcdMemoryHigh.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3588,11 +3686,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_memory_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) (process_resident_memory_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 },
@@ -3601,11 +3699,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_memory_limit_bytes:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) ((go_gc_gomemlimit_bytes{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} < 1e18) + etcd_mvcc_db_total_size_in_bytes)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}} limit",
+                  "legendFormat": "{{$member}} limit",
                   "range": true,
                   "refId": "B"
                 }
@@ -3668,11 +3766,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member) (\n  (rate(process_cpu_seconds_total{job=~\".*etcd\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "expr": "max by ($member) (rate(process_cpu_seconds_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[$__rate_interval]))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -3686,7 +3784,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "File descriptors in use, as a percentage of those available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.",
+              "description": "File descriptors in use, as a percentage of the limit minus the 150 that etcd reserves. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3752,11 +3850,11 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "cluster_member:etcd_file_descriptors:used{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "expr": "max by ($member) (process_open_fds{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} / (process_max_fds{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - 150))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
-                  "legendFormat": "{{member}}",
+                  "legendFormat": "{{$member}}",
                   "range": true,
                   "refId": "A"
                 }
@@ -3959,7 +4057,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member, url, version, reason) (\n  (etcdops_endpoint_info{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or 0 * etcdops_endpoint_failure{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+                  "expr": "max by (member, url, version, reason) (etcdops_endpoint_info{cluster=\"$exporter_cluster\"} or 0 * etcdops_endpoint_failure{cluster=\"$exporter_cluster\"})",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -3972,7 +4070,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member, url) (\n  (count without (issue, severity) (etcdops_endpoint_known_issue{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+                  "expr": "max by (member, url) (count without (issue, severity) (etcdops_endpoint_known_issue{cluster=\"$exporter_cluster\"}))",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4166,7 +4264,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (member, member_id, learner) (etcdops_member_info{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\n* on (member_id) group_left max by (member_id) (etcdops_member_started{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "max by (member, member_id, learner) (etcdops_member_info{member!=\"\", cluster=\"$exporter_cluster\"} or 0 * etcdops_member_info{cluster=\"$exporter_cluster\"})",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4347,7 +4445,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (role, url, subject) (cluster_certificate:etcdops_seconds_left:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "expr": "min by (role, url, subject) (etcdops_certificate_not_after_timestamp_seconds{cluster=\"$exporter_cluster\"}) - time()",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4406,7 +4504,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Whether all exporters are being scraped and their collectors are succeeding. Alerts: EtcdExporterDown, EtcdMonitoringDegraded.",
+              "description": "Whether all exporters are being scraped and their collectors are succeeding, and any other problem that they report. Alerts: EtcdExporterDown, EtcdMonitoringDegraded.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4471,7 +4569,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "0 * group(instance:etcdops_exporter:down{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor group(etcdops_endpoint_up{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\nor 0 * group(cluster:etcdops_exporter:expected{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "expr": "min(up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster=\"$exporter_cluster\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -4484,13 +4582,26 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (collector) (etcdops_exporter_collector_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "min by (collector) (etcdops_exporter_collector_success{cluster=\"$exporter_cluster\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
                   "legendFormat": "{{collector}}",
                   "range": true,
                   "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "0 * group by (reason) (etcdops_exporter_problem{cluster=\"$exporter_cluster\"})",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "problem: {{reason}}",
+                  "range": true,
+                  "refId": "C"
                 }
               ],
               "title": "Exporter",
@@ -4780,7 +4891,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store) (time() - cluster_store:etcdops_backup_timestamp_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor 10000000000 + 0 * cluster_store:etcdops_backup_interval_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+                  "expr": "time() - max by (store) (etcdops_backup_accepted_timestamp_seconds{cluster=\"$exporter_cluster\"})\nor 10000000000 * group by (store) (etcdops_backup_interval_seconds{cluster=\"$exporter_cluster\"})",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4793,7 +4904,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store) (cluster_store:etcdops_backup_age:intervals{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}) <= bool 2",
+                  "expr": "(time() - max by (store) (etcdops_backup_accepted_timestamp_seconds{cluster=\"$exporter_cluster\"})\nor 10000000000 * group by (store) (etcdops_backup_interval_seconds{cluster=\"$exporter_cluster\"})\n) <= bool 2 * max by (store) (etcdops_backup_interval_seconds{cluster=\"$exporter_cluster\"})",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4806,7 +4917,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (store) (cluster_store:etcdops_backup_store_up:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "expr": "min by (store) (etcdops_backup_store_up{cluster=\"$exporter_cluster\"})",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4819,7 +4930,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (store) (etcdops_backup_verified{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded\n)",
+                  "expr": "min by (store) (etcdops_backup_verified{cluster=\"$exporter_cluster\"}\nand on (instance, store) topk by (store) (1, etcdops_backup_timestamp_seconds{cluster=\"$exporter_cluster\"}))",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4832,7 +4943,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (store) (etcdops_backup_restore_drill_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded\n)",
+                  "expr": "min by (store) (etcdops_backup_restore_drill_success{cluster=\"$exporter_cluster\"}\nand on (instance, store) topk by (store) (1, etcdops_backup_restore_drill_timestamp_seconds{cluster=\"$exporter_cluster\"}))",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4845,7 +4956,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store) (etcdops_backup_size_bytes{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded\n)",
+                  "expr": "max by (store) (etcdops_backup_size_bytes{cluster=\"$exporter_cluster\"}\nand on (instance, store) topk by (store) (1, etcdops_backup_timestamp_seconds{cluster=\"$exporter_cluster\"}))",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4964,7 +5075,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded\n)",
+                  "expr": "max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{cluster=\"$exporter_cluster\"}\nand on (instance, store) topk by (store) (1, etcdops_backup_restore_drill_timestamp_seconds{cluster=\"$exporter_cluster\"}))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -5007,7 +5118,7 @@ data:
             "label": "Cluster",
             "multi": false,
             "name": "cluster",
-            "query": "query_result(group by (name) (max by (name, cluster, etcd_job) (label_replace(label_replace(label_join(   cluster:etcdops_known:info{}   or on (cluster)   group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", }),   \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\" )) ))",
+            "query": "query_result(group by (name) (max by (name, cluster, namespace, job) (label_replace(label_replace(label_replace(label_join(   group by (cluster) (     last_over_time(etcdops_exporter_collector_success{}[$__range])     or etcdops_exporter_problem{}     or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster!=\"\", } == 0   )   or group by (cluster, namespace, job) (last_over_time(up{job=~\".*etcd\", via=\"\"}[$__range]))    or group by (cluster) (apiserver_storage_size_bytes{job=~\".*apiservers?\"}),   \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),   \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\" )) ))",
             "refresh": 2,
             "regex": "/\"(.+)\"/",
             "sort": 1,
@@ -5020,10 +5131,10 @@ data:
             },
             "hide": 2,
             "includeAll": false,
-            "label": "cluster",
+            "label": "cluster_label",
             "multi": false,
             "name": "cluster_label",
-            "query": "query_result(group by (cluster) (max by (name, cluster, etcd_job) (label_replace(label_replace(label_join(   cluster:etcdops_known:info{}   or on (cluster)   group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", }),   \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\" )) and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")))",
+            "query": "query_result(group by (cluster) (max by (name, cluster, namespace, job) (label_replace(label_replace(label_replace(label_join(   group by (cluster) (     last_over_time(etcdops_exporter_collector_success{}[$__range])     or etcdops_exporter_problem{}     or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster!=\"\", } == 0   )   or group by (cluster, namespace, job) (last_over_time(up{job=~\".*etcd\", via=\"\"}[$__range]))    or group by (cluster) (apiserver_storage_size_bytes{job=~\".*apiservers?\"}),   \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),   \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\" ))  and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")))",
             "refresh": 2,
             "regex": "/\"(.+)\"/",
             "skipUrlSync": true,
@@ -5037,10 +5148,61 @@ data:
             },
             "hide": 2,
             "includeAll": false,
-            "label": "etcd_job",
+            "label": "exporter_cluster",
             "multi": false,
-            "name": "job_label",
-            "query": "query_result(group by (etcd_job) (max by (name, cluster, etcd_job) (label_replace(label_replace(label_join(   cluster:etcdops_known:info{}   or on (cluster)   group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", }),   \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\" )) and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")))",
+            "name": "exporter_cluster",
+            "query": "query_result(group by (name) (label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\") unless label_replace(vector(1), \"name\", \"unnamed\", \"\", \"\")))",
+            "refresh": 2,
+            "regex": "/\"(.+)\"/",
+            "skipUrlSync": true,
+            "sort": 1,
+            "type": "query"
+          },
+          {
+            "datasource": {
+              "type": "prometheus",
+              "uid": "${datasource}"
+            },
+            "hide": 2,
+            "includeAll": false,
+            "label": "namespace",
+            "multi": false,
+            "name": "namespace",
+            "query": "query_result(group by (namespace) ((max by (name, cluster, namespace, job) (label_replace(label_replace(label_replace(label_join(   group by (cluster) (     last_over_time(etcdops_exporter_collector_success{}[$__range])     or etcdops_exporter_problem{}     or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster!=\"\", } == 0   )   or group by (cluster, namespace, job) (last_over_time(up{job=~\".*etcd\", via=\"\"}[$__range]))    or group by (cluster) (apiserver_storage_size_bytes{job=~\".*apiservers?\"}),   \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),   \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\" ))  and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")) and on (job) last_over_time(up{job=~\".*etcd\", via=\"\"}[$__range]) or on () last_over_time(up{cluster=\"$exporter_cluster\", job=~\".*etcd\", via!=\"\"}[$__range]) or on () last_over_time(up{cluster=\"$exporter_cluster\", job=~\".*etcd\"}[$__range]) and on (cluster) last_over_time(etcdops_endpoint_up{}[$__range]) ))",
+            "refresh": 2,
+            "regex": "/\"(.+)\"/",
+            "skipUrlSync": true,
+            "sort": 1,
+            "type": "query"
+          },
+          {
+            "datasource": {
+              "type": "prometheus",
+              "uid": "${datasource}"
+            },
+            "hide": 2,
+            "includeAll": false,
+            "label": "job",
+            "multi": false,
+            "name": "job",
+            "query": "query_result(group by (job) ((max by (name, cluster, namespace, job) (label_replace(label_replace(label_replace(label_join(   group by (cluster) (     last_over_time(etcdops_exporter_collector_success{}[$__range])     or etcdops_exporter_problem{}     or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster!=\"\", } == 0   )   or group by (cluster, namespace, job) (last_over_time(up{job=~\".*etcd\", via=\"\"}[$__range]))    or group by (cluster) (apiserver_storage_size_bytes{job=~\".*apiservers?\"}),   \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),   \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\" ))  and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")) and on (job) last_over_time(up{job=~\".*etcd\", via=\"\"}[$__range]) or on () last_over_time(up{cluster=\"$exporter_cluster\", job=~\".*etcd\", namespace=\"$namespace\", via!=\"\"}[$__range]) or on () last_over_time(up{cluster=\"$exporter_cluster\", job=~\".*etcd\", namespace=\"$namespace\"}[$__range]) and on (cluster) last_over_time(etcdops_endpoint_up{}[$__range]) ))",
+            "refresh": 2,
+            "regex": "/\"(.+)\"/",
+            "skipUrlSync": true,
+            "sort": 1,
+            "type": "query"
+          },
+          {
+            "datasource": {
+              "type": "prometheus",
+              "uid": "${datasource}"
+            },
+            "hide": 2,
+            "includeAll": false,
+            "label": "member",
+            "multi": false,
+            "name": "member",
+            "query": "query_result(group by (name) (label_replace(vector(1), \"name\", \"instance\", \"\", \"\") and on () last_over_time(up{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", member=\"\"}[$__range]) or on () label_replace(vector(1), \"name\", \"member\", \"\", \"\")))",
             "refresh": 2,
             "regex": "/\"(.+)\"/",
             "skipUrlSync": true,
@@ -5127,7 +5289,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid or unverified backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: All members are unhealthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is pending, but not yet firing.\n- **no alerts**: No alert is active, but member health is unknown because only API server metrics are available.\n- **healthy**: All members are healthy, and no alert is firing or pending.\n",
+          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest accepted backup in the store that is furthest behind, and TLS is the time until the first certificate expires. The status describes the members and does not depend on alerts:\n\n- **down**: The cluster has no quorum, or all members are unhealthy.\n- **no writes**: An alarm is active, so etcd rejects writes.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **API only**: Only the API server's metrics are available.\n- **healthy**: All members are healthy.\n",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -5141,7 +5303,7 @@ data:
                 "inspect": false,
                 "minWidth": 70
               },
-              "noValue": "No clusters found. Are the rules in alerts/ loaded?",
+              "noValue": "needs the exporter, etcd's own metrics or the API server",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -5202,29 +5364,21 @@ data:
                           },
                           "1": {
                             "color": "#8E8E8E",
-                            "text": "no alerts"
+                            "text": "API only"
                           },
                           "2": {
-                            "color": "#3274D9",
-                            "text": "pending"
-                          },
-                          "3": {
-                            "color": "#F2CC0C",
-                            "text": "warning"
-                          },
-                          "4": {
                             "color": "#8E8E8E",
                             "text": "unknown"
                           },
-                          "5": {
+                          "3": {
                             "color": "#FF780A",
                             "text": "degraded"
                           },
-                          "6": {
+                          "4": {
                             "color": "#E02F44",
-                            "text": "critical"
+                            "text": "no writes"
                           },
-                          "7": {
+                          "5": {
                             "color": "#E02F44",
                             "text": "down"
                           }
@@ -5460,7 +5614,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  7 * group by (cluster, etcd_job) (max by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) == 0)\n  or\n  max by (cluster, etcd_job) (\n    6 * (cluster_member_alarm:etcdops_alarm_active:max{cluster=~\"$clusters\"} == 1)\n    or\n    label_replace(\n      5 * group by (cluster, etcd_job) (cluster:etcdops_unhealthy:sum{cluster=~\"$clusters\"} > 0)\n      or 4 * group by (cluster, etcd_job) (cluster_member_id:etcd_peer_connected:max{etcd_job!=\"\", cluster=~\"$clusters\"} == 1\n  unless on (cluster, etcd_job, server_id) cluster_member:etcd_server_id:info\n  )\n      or 4 * (min by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) < bool 1)\n      or group by (cluster, etcd_job) (cluster:apiserver_storage_size_bytes:unmonitored{cluster=~\"$clusters\"} unless cluster:etcdops_exporter:expected)\n      or 4 * (cluster:etcdops_known:info{cluster=~\"$clusters\"}\n  or on (cluster)\n  group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", cluster=~\"$clusters\"})\n  ),\n      \"from\", \"members\", \"\", \"\"\n    )\n    or\n    (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n  ) and on (cluster, etcd_job) cluster:etcdops_known:info{cluster=~\"$clusters\"}\n    or\n    cluster:etcdops_known:info{cluster=~\"$clusters\"} * on () group_left max((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n   and on () etcdops:single_cluster:info)\n    or\n    cluster:etcdops_known:info{cluster=~\"$clusters\"} * on (cluster) group_left max by (cluster) ((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n  )\n  ),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  5 * group by (cluster, namespace, job) (max by (cluster, namespace, job) (max by (cluster, member) (etcdops_member_healthy{cluster=~\"$clusters\"})\n  or 0.5 * group by (cluster, member) (etcdops_member_info{learner=\"false\", cluster=~\"$clusters\"})\n  or on (cluster, namespace, job) max by (cluster, member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=~\"$clusters\"} or on (cluster, member) etcdops_endpoint_up{cluster=~\"$clusters\"} * 0 + 0.5)\n  or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_server_has_leader{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n  ) == 0 or max by (cluster) (etcdops_cluster_has_quorum{cluster=~\"$clusters\"}) == 0)\n  or 4 * group by (cluster, namespace, job) ((max by (cluster) (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=~\"$clusters\"} > 0 or etcdops_alarm_active{cluster=~\"$clusters\"})\n  or 2 * group by (cluster, namespace, job) (increase(grpc_server_handled_total{grpc_code=\"DataLoss\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 0)\n  or group by (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} > 0) >= 1)\n  or group by (cluster, namespace, job) (increase(grpc_server_handled_total{grpc_code=\"ResourceExhausted\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 2) unless sum by (cluster, namespace, job) (rate(etcd_mvcc_put_total{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0\n  ) > 0)\n  or ceil(3 - 3 * min by (cluster, namespace, job) (max by (cluster, member) (etcdops_member_healthy{cluster=~\"$clusters\"})\n  or 0.5 * group by (cluster, member) (etcdops_member_info{learner=\"false\", cluster=~\"$clusters\"})\n  or on (cluster, namespace, job) max by (cluster, member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=~\"$clusters\"} or on (cluster, member) etcdops_endpoint_up{cluster=~\"$clusters\"} * 0 + 0.5)\n  or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_server_has_leader{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n   or 0.5 * group by (cluster, namespace, job) (count by (cluster, namespace, job) (up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n  <= max by (cluster, namespace, job) (max_over_time(sum without (Remote) (etcd_network_active_peers{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})[$__range:5m]))\n  )))\n  or 2 * (group by (cluster) (\n    last_over_time(etcdops_exporter_collector_success{cluster=~\"$clusters\"}[$__range])\n    or etcdops_exporter_problem{cluster=~\"$clusters\"}\n    or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", cluster!=\"\", cluster=~\"$clusters\"} == 0\n  )\n  or group by (cluster, namespace, job) (last_over_time(up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__range]))\n  )\n  or group by (cluster) (apiserver_storage_size_bytes{cluster=~\"$clusters\", job=~\".*apiservers?\"}),\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5473,7 +5627,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  sum by (cluster, etcd_job) (floor((cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) != 0.5)),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  sum by (cluster, namespace, job) (floor((max by (cluster, member) (etcdops_member_healthy{cluster=~\"$clusters\"})\n  or 0.5 * group by (cluster, member) (etcdops_member_info{learner=\"false\", cluster=~\"$clusters\"})\n  or on (cluster, namespace, job) max by (cluster, member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=~\"$clusters\"} or on (cluster, member) etcdops_endpoint_up{cluster=~\"$clusters\"} * 0 + 0.5)\n  or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_server_has_leader{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n  ) != 0.5)),\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5486,7 +5640,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  sum by (cluster, etcd_job) (1 - ((cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) != 0.5)),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  sum by (cluster, namespace, job) (1 - ((max by (cluster, member) (etcdops_member_healthy{cluster=~\"$clusters\"})\n  or 0.5 * group by (cluster, member) (etcdops_member_info{learner=\"false\", cluster=~\"$clusters\"})\n  or on (cluster, namespace, job) max by (cluster, member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=~\"$clusters\"} or on (cluster, member) etcdops_endpoint_up{cluster=~\"$clusters\"} * 0 + 0.5)\n  or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_server_has_leader{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n  ) != 0.5)),\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5499,7 +5653,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  2 * cluster_member_alarm:etcdops_alarm_active:max{alarm=\"CORRUPT\", cluster=~\"$clusters\"}\n  or cluster_member_alarm:etcdops_alarm_active:max{alarm=\"NOSPACE\", cluster=~\"$clusters\"},\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  max by (cluster) (2 * etcdops_alarm_active{alarm=\"CORRUPT\", cluster=~\"$clusters\"} > 0 or etcdops_alarm_active{cluster=~\"$clusters\"})\n  or 2 * group by (cluster, namespace, job) (increase(grpc_server_handled_total{grpc_code=\"DataLoss\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 0)\n  or group by (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} > 0) >= 1)\n  or group by (cluster, namespace, job) (increase(grpc_server_handled_total{grpc_code=\"ResourceExhausted\", grpc_method=~\"Put|Txn|LeaseGrant\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval]) > 2) unless sum by (cluster, namespace, job) (rate(etcd_mvcc_put_total{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0,\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5512,7 +5666,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  cluster_member:etcdops_quota:used{cluster=~\"$clusters\"},\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  max by (cluster, member) (etcdops_endpoint_db_size_bytes{cluster=~\"$clusters\"} / etcdops_endpoint_db_quota_bytes{cluster=~\"$clusters\"})\n  or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_mvcc_db_total_size_in_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} > 0))\n  or on (cluster, namespace, job) max by (cluster) (apiserver_storage_size_bytes{cluster=~\"$clusters\", job=~\".*apiservers?\"}) / 8589934592,\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5525,7 +5679,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  time() - cluster_store:etcdops_backup_timestamp_seconds:max{cluster=~\"$clusters\"}\n  or 10000000000 + 0 * cluster_store:etcdops_backup_interval_seconds:max{cluster=~\"$clusters\"},\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  time() - max by (cluster, store) (etcdops_backup_accepted_timestamp_seconds{cluster=~\"$clusters\"})\n  or 10000000000 * group by (cluster, store) (etcdops_backup_interval_seconds{cluster=~\"$clusters\"}),\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5538,7 +5692,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name) (label_replace(label_replace(label_join(\n  min by (cluster) (cluster_certificate:etcdops_seconds_left:min{cluster=~\"$clusters\"}),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "expr": "max by (name) (label_replace(label_replace(label_replace(label_join(\n  min by (cluster) (etcdops_certificate_not_after_timestamp_seconds{cluster=~\"$clusters\"}) - time(),\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5630,7 +5784,7 @@ data:
                 "inspect": false,
                 "minWidth": 70
               },
-              "noValue": "no alert is firing or pending",
+              "noValue": "no alerts, or no rules are loaded",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -5664,37 +5818,17 @@ data:
                     "value": [
                       {
                         "options": {
-                          "0": {
-                            "color": "#009E73",
-                            "text": "healthy"
-                          },
                           "1": {
-                            "color": "#8E8E8E",
-                            "text": "no alerts"
-                          },
-                          "2": {
                             "color": "#3274D9",
                             "text": "pending"
                           },
-                          "3": {
+                          "2": {
                             "color": "#F2CC0C",
                             "text": "warning"
                           },
-                          "4": {
-                            "color": "#8E8E8E",
-                            "text": "unknown"
-                          },
-                          "5": {
-                            "color": "#FF780A",
-                            "text": "degraded"
-                          },
-                          "6": {
+                          "3": {
                             "color": "#E02F44",
                             "text": "critical"
-                          },
-                          "7": {
-                            "color": "#E02F44",
-                            "text": "down"
                           }
                         },
                         "type": "value"
@@ -5778,7 +5912,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (name, alertname, subject) (label_replace(label_replace(label_join(\n  label_replace(label_join(\n    label_replace((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n    or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\"}\n    or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\"}\n    ) and ALERTS{cluster=~\"$clusters|\"}, \"peer\", \"to $1\", \"peer\", \"(.+)\"),\n    \"subject\", \" \", \"member\", \"member_id\", \"peer\", \"disk\", \"group\", \"store\", \"role\", \"subject\", \"url\", \"of\", \"action\", \"check\", \"reason\", \"collector\", \"prefix\"\n  ), \"subject\", \"$1\", \"subject\", \" *(.*?) *\"),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"\", \"name\", \"\"\n))",
+              "expr": "max by (name, alertname, subject) (label_replace(label_replace(label_replace(label_join(\n  label_replace(label_join(label_replace(label_join(\n    label_replace((3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\", cluster=~\"$clusters|\"}\n    or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", cluster=~\"$clusters|\"}\n    or ALERTS{alertname=~\"Etcd.+\", cluster=~\"$clusters|\"}\n    ) and on (cluster, job) up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}\n    or max without (namespace, job) ((3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\", cluster=~\"$clusters|\"}\n    or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", cluster=~\"$clusters|\"}\n    or ALERTS{alertname=~\"Etcd.+\", cluster=~\"$clusters|\"}\n    ) unless on (cluster, job) up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}), \"To\", \"to $1\", \"To\", \"(.+)\"),\n    \"member\", \";\", \"member\", \"instance\"), \"member\", \"$1\", \"member\", \";?([^;]*).*\"),\n    \"subject\", \" \", \"member\", \"member_id\", \"To\", \"disk\", \"resource\", \"group\", \"store\", \"role\", \"subject\", \"url\", \"of\", \"action\", \"check\", \"reason\", \"collector\"\n  ), \"subject\", \"$1\", \"subject\", \" *(.*?) *\"),\n  \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n  \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -5823,7 +5957,7 @@ data:
                 "sort": [
                   {
                     "desc": false,
-                    "field": "Cluster"
+                    "field": "Alert"
                   }
                 ]
               }
@@ -5899,7 +6033,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(max by (name) (label_replace(label_replace(label_join(\n    cluster:etcdops_unhealthy:sum{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_join(\n    cluster:etcdops_unhealthy:sum{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "expr": "(max by (name) (label_replace(label_replace(label_replace(label_join(\n    sum by (cluster, namespace, job) ((max by (cluster, member) (etcdops_member_healthy{cluster=~\"$clusters\"})\n    or 0.5 * group by (cluster, member) (etcdops_member_info{learner=\"false\", cluster=~\"$clusters\"})\n    or on (cluster, namespace, job) max by (cluster, member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=~\"$clusters\"} or on (cluster, member) etcdops_endpoint_up{cluster=~\"$clusters\"} * 0 + 0.5)\n    or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_server_has_leader{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n    ) == bool 0),\n    \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n    \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_replace(label_join(\n    sum by (cluster, namespace, job) ((max by (cluster, member) (etcdops_member_healthy{cluster=~\"$clusters\"})\n    or 0.5 * group by (cluster, member) (etcdops_member_info{learner=\"false\", cluster=~\"$clusters\"})\n    or on (cluster, namespace, job) max by (cluster, member) (etcdops_endpoint_healthy{check=\"linearizable_read\", cluster=~\"$clusters\"} or on (cluster, member) etcdops_endpoint_up{cluster=~\"$clusters\"} * 0 + 0.5)\n    or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_server_has_leader{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} or 0.5 * up{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"})\n    ) == bool 0),\n    \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n    \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -5987,7 +6121,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(max by (name) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:used{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:used{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "expr": "(max by (name) (label_replace(label_replace(label_replace(label_join(\n    max by (cluster, member) (etcdops_endpoint_db_size_bytes{cluster=~\"$clusters\"} / etcdops_endpoint_db_quota_bytes{cluster=~\"$clusters\"})\n    or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_mvcc_db_total_size_in_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} > 0))\n    or on (cluster, namespace, job) max by (cluster) (apiserver_storage_size_bytes{cluster=~\"$clusters\", job=~\".*apiservers?\"}) / 8589934592,\n    \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n    \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_replace(label_join(\n    max by (cluster, member) (etcdops_endpoint_db_size_bytes{cluster=~\"$clusters\"} / etcdops_endpoint_db_quota_bytes{cluster=~\"$clusters\"})\n    or on (cluster, namespace, job) max by (cluster, namespace, job, instance) (etcd_mvcc_db_total_size_in_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} / (etcd_server_quota_backend_bytes{cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"} > 0))\n    or on (cluster, namespace, job) max by (cluster) (apiserver_storage_size_bytes{cluster=~\"$clusters\", job=~\".*apiservers?\"}) / 8589934592,\n    \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n    \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -6005,7 +6139,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight clusters with the highest percentage of failed requests.",
+          "description": "The eight clusters with the most failed requests in etcd's own metrics.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -6018,7 +6152,7 @@ data:
                 "showPoints": "never"
               },
               "min": 0,
-              "noValue": "needs etcd's own metrics",
+              "noValue": "no data",
               "unit": "percentunit"
             },
             "overrides": [
@@ -6055,7 +6189,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(max by (name) (label_replace(label_replace(label_join(\n    cluster:etcd_errors:ratio_5m{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_join(\n    cluster:etcd_errors:ratio_5m{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "expr": "(max by (name) (label_replace(label_replace(label_replace(label_join(\n    sum by (cluster) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via!=\"\"}[$__rate_interval]))\n    / (sum by (cluster) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via!=\"\"}[$__rate_interval])) > 0)\n    or sum by (cluster, namespace, job) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval]))\n    / (sum by (cluster, namespace, job) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0),\n    \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n    \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_replace(label_join(\n    sum by (cluster) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via!=\"\"}[$__rate_interval]))\n    / (sum by (cluster) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via!=\"\"}[$__rate_interval])) > 0)\n    or sum by (cluster, namespace, job) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval]))\n    / (sum by (cluster, namespace, job) (rate(grpc_server_handled_total{grpc_method=~\"Range|Put|DeleteRange|Txn|LeaseGrant\", grpc_code=~\"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded\", cluster=~\"$clusters\", job=~\".*etcd\", via=\"\"}[$__rate_interval])) > 0),\n    \"name\", \"/\", \"cluster\", \"namespace\", \"job\"), \"name\", \"$1/$2\", \"name\", \"(.*)//(.*)\"),\n    \"name\", \"$1\", \"name\", \"/*(.*?)/*\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -6102,7 +6236,7 @@ data:
             "label": "Clusters",
             "multi": true,
             "name": "clusters",
-            "query": "label_values(cluster:etcdops_known:info, cluster)",
+            "query": "label_values({__name__=~\"etcdops_endpoint_up|etcd_server_has_leader|apiserver_storage_size_bytes\"}, cluster)",
             "refresh": 2,
             "regex": "",
             "sort": 1,

@@ -1,12 +1,5 @@
 {
-  // legacy: settings that only the old dashboards use.
-  local config = $._config {
-    clusterLabels: 'cluster, etcd_job',
-    memberLabels: 'cluster, etcd_job, member',
-    targetLabels: 'cluster, job, namespace, instance',
-    instanceLabel: 'instance',
-    errorBudgetTarget: 0.999,
-  },
+  local config = $._config,
   local d = (import '../lib/dashboard.libsonnet')(config),
 
   grafanaDashboards+:: {

@@ -1,20 +1,13 @@
 // The remediation dashboard, with the remediator's runs and the checks that block them.
 function(config, d)
-  local q = (import 'queries.libsonnet')(config, d, '%(clusterLabel)s=~"$clusters"' % config);
+  local chosen = '%(clusterLabel)s=~"$clusters"' % config;
+  local q = (import 'queries.libsonnet')(config, d, { exporter: chosen, etcd: chosen, ids: [config.clusterLabel] });
 
-  // The increase of a counter in each step. increase() would extrapolate, and would count a run in
-  // several steps.
-  local counted(series) = |||
-    sum by (%(clusterLabel)s, action, outcome) (
-      %(series)s - %(series)s offset $__interval > 0
-    )
-  ||| % q { series: series };
-
-  local metric(name) = 'etcdops_remediation_%(name)s{%(chosen)s, %(remediatorSelector)s}' % q { name: name };
+  local metric(name) = 'etcdops_remediation_%s{%s}' % [name, q.remediator];
   local byAction(aggregation, expr) = '%s by (%s, action) (%s)' % [aggregation, config.clusterLabel, expr];
   local runsInADay(outcome) = 'round(%s)' % byAction(
     'sum',
-    'increase(etcdops_remediation_runs_total{outcome="%(outcome)s", %(chosen)s, %(remediatorSelector)s}[1d])' % q { outcome: outcome },
+    'increase(etcdops_remediation_runs_total{outcome="%(outcome)s", %(remediator)s}[1d])' % q { outcome: outcome },
   );
 
   // 0 if all series of a 0/1 gauge are 0, 1 if all are 1, and 0.5 otherwise.
@@ -53,8 +46,8 @@ function(config, d)
       width=8,
     ),
     d.table(
-      title='Actions',
-      description='State of each action on each cluster. Blocked actions are listed first. Runs are counted over the last 24 hours. A success of recover_space fires EtcdRecoveredFromNoSpace.',
+      title='Actions in the last day',
+      description='State of each action on each cluster. Blocked actions are listed first, followed by those that have run. A success of recover_space fires EtcdRecoveredFromNoSpace.',
       columns=[
         { title: 'Cluster', label: config.clusterLabel, links: [d.toDetails] },
         { title: 'Action', label: 'action' },
@@ -74,10 +67,11 @@ function(config, d)
           unit: 's',
           decimals: 0,
         },
-        { title: 'Failures in a day', expr: runsInADay('failed') },
-        { title: 'Refusals in a day', expr: runsInADay('refused') },
+        { title: 'Successes', expr: runsInADay('succeeded') },
+        { title: 'Failures', expr: runsInADay('failed'), thresholds: d.above(1) },
+        { title: 'Refusals', expr: runsInADay('refused') },
       ],
-      sort=[{ field: 'Blocked', desc: true }, { field: 'Cluster', desc: false }],
+      sort=[{ field: field, desc: field != 'Cluster' } for field in ['Blocked', 'Failures', 'Successes', 'Cluster']],
       empty='no actions',
       width=24,
       height=8,
@@ -85,7 +79,10 @@ function(config, d)
     d.graph(
       title='Runs by outcome',
       description='Number of runs by outcome. A planned run is a dry run that changed nothing. Alert: EtcdRemediationFailed.',
-      queries=[{ legend: '{{%(clusterLabel)s}} {{action}} {{outcome}}' % q, expr: counted(metric('runs_total')) }],
+      queries=[{
+        legend: '{{%(clusterLabel)s}} {{action}} {{outcome}}' % q,
+        expr: 'sum by (%s, action, outcome) (%s > 0)' % [config.clusterLabel, q.perStep(metric('runs_total'))],
+      }],
       empty='no runs',
     ) + d.bars({
       '.* succeeded': d.colors.good,
@@ -105,12 +102,20 @@ function(config, d)
     ),
     d.graph(
       title='Reclaimable quota',
-      description='The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is one of the EtcdFragmented thresholds.',
-      queries=[{ legend: '{{name}} {{member}}', expr: q.top(q.named('cluster_member:etcdops_quota:reclaimable{%(chosen)s}' % q, ['member'])) }],
+      description='The eight members on which defragmentation would free the highest percentage of the quota.',
+      queries=[{
+        legend: '{{%(clusterLabel)s}} {{member}}' % q,
+        expr: q.top(|||
+          max by (%(clusterLabel)s, member) (
+            (etcdops_endpoint_db_size_bytes{%(exporter)s} - etcdops_endpoint_db_in_use_bytes{%(exporter)s})
+            / etcdops_endpoint_db_quota_bytes{%(exporter)s}
+          )
+        ||| % q),
+      }],
       unit='percentunit',
-      thresholds=d.above(config.fragmentedQuota),
-      softMax=config.fragmentedQuota,
-      empty='the quota is unknown',
+      decimals=0,
+      softMax=0.2,
+      empty='needs the exporter',
       width=24,
       height=8,
     ),
@@ -121,6 +126,6 @@ function(config, d)
     title='Remediation',
     description="The remediator's runs, and the checks that block them.",
     variables=[d.clusters('etcdops_remediation_paused')],
-    annotations=[d.runs(q.chosen) { enable: false }],  // With many clusters, these would hide the graphs.
+    annotations=[d.runs(q.remediator) { enable: false }],  // With many clusters, these would hide the graphs.
     panels=panels,
   )

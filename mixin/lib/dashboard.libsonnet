@@ -47,7 +47,7 @@ function(config) (import 'panel.libsonnet')(config) {
     name='Remediation runs',
     expr=|||
       1000 * max by (%(clusterLabel)s, action) (
-        etcdops_remediation_last_success_timestamp_seconds{%(matcher)s, %(remediatorSelector)s}
+        etcdops_remediation_last_success_timestamp_seconds{%(matcher)s}
       ) > 0
     ||| % config { matcher: matcher },
     text='{{%(clusterLabel)s}} {{action}}' % config,

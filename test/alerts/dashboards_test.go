@@ -16,17 +16,21 @@ import (
 
 // mayBeEmpty lists the queries that may have no result, by dashboard, panel and ref ID, with the reason.
 var mayBeEmpty = map[string]string{
-	"details/Endpoints B":           "requires a newer etcd version",
-	"details/Backups E":             "no restore drill",
-	"details/Recovery time A":       "no restore drill",
-	"details/Database size C":       "no API server",
-	"details/Request duration C":    "no API server",
-	"details/Request duration B":    "no --metrics=extensive",
-	"details/Memory B":              "no memory limit",
-	"details/Members F":             "no fsync; see test/dashboards",
-	"details/Disk: WAL fsync A":     "no fsync; see test/dashboards",
-	"details/Round trip to peers A": "too rare for the scaled ranges; see test/dashboards",
-	"details/Failures by method B":  "too rare for the scaled ranges",
+	"details/Endpoints B":            "requires a newer etcd version",
+	"details/Backups E":              "no restore drill",
+	"details/Recovery time A":        "no restore drill",
+	"details/New keys by resource B": "no API server",
+	"details/Keys by resource B":     "no API server",
+	"details/Bytes by resource A":    "no API server",
+	"details/Stalls and elections A": "no fsync; see test/dashboards",
+	"details/Stalls and elections B": "only on a busy machine",
+	"details/Request duration C":     "no API server",
+	"details/Request duration B":     "no --metrics=extensive",
+	"details/Memory B":               "no memory limit",
+	"details/Members F":              "no fsync; see test/dashboards",
+	"details/Disk: WAL fsync A":      "no fsync; see test/dashboards",
+	"details/Round trip to peers A":  "too rare for the scaled ranges; see test/dashboards",
+	"details/Failures by method B":   "too rare for the scaled ranges",
 }
 
 // panel is a dashboard, a row or a panel.
@@ -57,7 +61,10 @@ func testDashboards(t *testing.T, s *stack.Stack, began time.Time) {
 	variables := strings.NewReplacer(
 		"$clusters", ".*",
 		"$cluster_label", "lab",
-		"$job_label", "",
+		"$exporter_cluster", "lab",
+		"$namespace", "",
+		"$job", "etcd",
+		"$member", "member",
 		"$__rate_interval", "5s",
 		"$__interval", "10s",
 		"$__range", "20m",

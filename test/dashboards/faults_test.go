@@ -44,8 +44,7 @@ var faults = []fault{
 		options: lab.Options{QuotaBytes: 64 << 20},
 		cause:   fillWithConfigMaps,
 		alert:   "EtcdAlarmNoSpace",
-		subject: `m\d`,
-		shows:   `New keys by resource: Name Last \* configmaps`,
+		shows:   `(?s)Health: m0 [a-z ]*no writes m1 .*New keys by resource: Name Last \* configmaps`,
 	},
 	{
 		cluster: "cairo",
@@ -66,7 +65,7 @@ var faults = []fault{
 		options: lab.Options{Relay: true},
 		cause:   cutLink,
 		alert:   "EtcdPeerUnreachable",
-		subject: "m1 to m2",
+		subject: `m1 to [0-9a-f]+`,
 		shows:   `Members: .* m1 healthy follower 1 `,
 	},
 }
@@ -77,8 +76,8 @@ func TestFaults(t *testing.T) {
 	s, labs := startFleet(t, faults)
 	defer time.Sleep(*keep)
 
-	// Flood detection needs a baseline key count, and the graphs need some time before the faults.
-	await(t, s, `cluster_source_group:etcdops_keys:usual{cluster="cairo"} offset 1m`)
+	// The graphs need some time before the faults.
+	await(t, s, `count(etcdops_keyspace_keys{cluster="cairo", prefix="/registry/"} offset 1m) == 3`)
 	for i, f := range faults {
 		must(t, f.cause(t.Context(), labs[i]))
 	}
@@ -100,14 +99,14 @@ func TestFaults(t *testing.T) {
 // TestGrafanaVersions runs tools/dashboards/check.mjs on a healthy, a degraded and a full cluster.
 func TestGrafanaVersions(t *testing.T) {
 	s, labs := startFleet(t, faults[:2])
-	await(t, s, `cluster:etcdops_healthy:sum{etcd_job="kube-etcd"} == 3`)
+	await(t, s, `sum(etcd_server_has_leader{job="kube-etcd"}) == 3 and on () count(etcdops_cluster_has_quorum) == 9`)
 
 	for i, l := range labs {
 		must(t, faults[i].cause(t.Context(), l))
 	}
 
 	await(t, s, `ALERTS{alertname="EtcdAlarmNoSpace"} offset 30s`)
-	await(t, s, `count(cluster:etcdops_unhealthy:sum offset 30s == 1) == 2`)
+	await(t, s, `count(etcdops_member_healthy offset 30s == 0) == 3 and on () up{job="kube-etcd"} == 0`)
 	runNodeScript(t, "check.mjs", s.Prometheus.URL, "berlin", "athens", "kube-etcd", "lab")
 }
 

@@ -6,7 +6,6 @@ package dashboards
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -17,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/tools/lab"
@@ -25,8 +23,9 @@ import (
 )
 
 // startFleet starts a stack with the shipped timers, whose own cluster is named lab, and one more
-// cluster for each fault. Prometheus also scrapes the first of those as the kube-etcd job, without
-// a cluster label, so that it looks like a cluster that no exporter monitors.
+// cluster for each fault. Three exporters monitor all of them. Prometheus also scrapes the first
+// fault's cluster as the kube-etcd job, without a cluster label, so that it looks like a cluster
+// that no exporter monitors.
 func startFleet(t *testing.T, faults []fault) (*stack.Stack, []*lab.Lab) {
 	t.Helper()
 
@@ -56,11 +55,31 @@ func startFleet(t *testing.T, faults []fault) (*stack.Stack, []*lab.Lab) {
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
 
+	addExporter(t, s, programs, "second")
+	addExporter(t, s, programs, "third")
+
 	targets := strings.ReplaceAll(strings.Join(labs[0].Endpoints(), ", "), "http://", "")
 	must(t, s.AddJob(t.Context(), "{job_name: kube-etcd, static_configs: [{targets: ["+targets+"]}]}"))
 	t.Logf("Prometheus: %s", s.Prometheus.URL)
 
 	return s, labs
+}
+
+// addExporter starts another exporter with the stack's configuration. Prometheus scrapes etcd's own
+// metrics through it as well, so a query that adds up exporters shows too much.
+func addExporter(t *testing.T, s *stack.Stack, programs, name string) {
+	t.Helper()
+
+	exporter, err := stack.StartProgram(t.Context(), filepath.Join(programs, "etcd_exporter"),
+		"--config.file="+filepath.Join(s.Dir(), "etcdops.yml"), "--web.listen-address=127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { must(t, exporter.Stop()) })
+
+	const scrape = "{job_name: %[1]s-%[2]s, http_sd_configs: [{url: '%[3]s'}], " +
+		"relabel_configs: [{target_label: job, replacement: %[1]s}, {target_label: replica, replacement: %[2]s}]}"
+	for job, path := range map[string]string{"etcd_cluster": "/sd", "etcd": "/sd/native"} {
+		must(t, s.AddJob(t.Context(), fmt.Sprintf(scrape, job, name, exporter.URL+path)))
+	}
 }
 
 // startCluster starts three members with m0 as the leader, loads some keys, and keeps a client busy.
@@ -102,27 +121,33 @@ func cutLink(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// fillWithConfigMaps fills the database with a few large ConfigMaps, so that events still far outnumber them.
+// fillWithConfigMaps fills the database with a few large ConfigMaps, so that events still far outnumber
+// them. It keeps writing until the context is canceled, so the remediator cannot end the outage.
 func fillWithConfigMaps(ctx context.Context, l *lab.Lab) error {
 	client, err := l.Client()
-	for i := 0; err == nil; i++ {
-		_, err = client.Put(ctx, fmt.Sprintf("/registry/configmaps/shop/catalog-%d", i), strings.Repeat("x", 256<<10))
+	if err != nil {
+		return err
 	}
 
-	if errors.Is(err, rpctypes.ErrNoSpace) {
-		return nil
-	}
-	return err
+	go func() {
+		for i := 0; ctx.Err() == nil; i++ {
+			key := fmt.Sprintf("/registry/configmaps/shop/catalog-%d", i)
+			if _, err := client.Put(ctx, key, strings.Repeat("x", 256<<10)); err != nil {
+				time.Sleep(time.Second)
+			}
+		}
+	}()
+	return nil
 }
 
-// floodNamespace writes 30,000 events to a namespace that sorts last.
+// floodNamespace writes 110,000 events to a namespace that sorts last.
 func floodNamespace(ctx context.Context, l *lab.Lab) error {
 	client, err := l.Client()
 	if err != nil {
 		return err
 	}
 
-	for batch := range 300 {
+	for batch := range 1100 {
 		var puts []clientv3.Op
 		for i := range 100 {
 			key := fmt.Sprintf("/registry/events/webshop/cart-%d.%d", batch, i)

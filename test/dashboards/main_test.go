@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dashboards tests the queries in dashboards/ together with the rules in alerts/. Two slow
+// Package dashboards tests the queries in dashboards/ in a Prometheus without rules. Two slow
 // tests require Node: make dashboards-check processes the panels with the libraries of each
 // Grafana version, and make dashboards-faults renders them during faults.
 package dashboards
@@ -33,18 +33,6 @@ func tool(t *testing.T, name string) string {
 	file, err := stack.Tool(root, name)
 	need.Tool(t, err)
 	return file
-}
-
-// ruleFiles returns the absolute paths of the given rule groups in alerts/.
-func ruleFiles(t *testing.T, groups ...string) (files []string) {
-	t.Helper()
-
-	for _, group := range groups {
-		file, err := filepath.Abs(filepath.Join(root, "alerts", "etcdops-"+group+".yaml"))
-		must(t, err)
-		files = append(files, file)
-	}
-	return files
 }
 
 // mapping is a YAML mapping.

@@ -3,8 +3,10 @@
 package dashboards
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -21,14 +23,15 @@ import (
 var nativePanels = []string{
 	"Healthy members", "Requests by method", "Failures by method", "Active streams", "Database size",
 	"Disk: WAL fsync", "Disk: backend commit", "Memory", "Client traffic in", "Client traffic out",
-	"Peer traffic in", "Peer traffic out", "Raft proposals", "Elections", "Round trip to peers",
+	"Peer traffic in", "Peer traffic out", "Raft proposals", "Leader changes in a day", "Round trip to peers",
 
 	"Status", "Alarm", "Quota used", "Members", "Health", "Slow applies and reads", "Watchers",
 	"Peer connections", "Pending proposals", "Revisions", "CPU", "File descriptors",
+	"Stalls and elections",
 }
 
-// TestWithoutExporter selects each of two jobs on the Details dashboard, one of them without a
-// cluster label. The panels must show the members of that job and no others.
+// TestWithoutExporter selects each of four jobs on the Details dashboard. Two differ only in their
+// namespace, and one has a member label. The panels must show the members of that job and no others.
 func TestWithoutExporter(t *testing.T) {
 	binary := tool(t, "prometheus")
 
@@ -41,12 +44,17 @@ func TestWithoutExporter(t *testing.T) {
 		targets = append(targets, strings.TrimPrefix(endpoint, "http://"))
 	}
 
+	group := func(labels mapping, targets ...string) mapping { return mapping{"targets": targets, "labels": labels} }
 	config := writeYAML(t, mapping{
-		"global":     mapping{"scrape_interval": "3s", "evaluation_interval": "3s"},
-		"rule_files": ruleFiles(t, "sources", "requests", "hosts"),
+		"global": mapping{"scrape_interval": "1s"},
 		"scrape_configs": []mapping{
-			{"job_name": "kube-etcd", "static_configs": []mapping{{"targets": targets[:2]}}},
-			{"job_name": "store", "static_configs": []mapping{{"targets": targets[1:], "labels": mapping{"cluster": "prod"}}}},
+			{"job_name": "kube-etcd", "static_configs": []mapping{group(nil, targets[:2]...)}},
+			{"job_name": "etcd", "static_configs": []mapping{
+				group(mapping{"cluster": "prod", "namespace": "shop"}, targets[1:]...),
+				group(mapping{"cluster": "prod", "namespace": "bank"}, targets[:2]...),
+				group(mapping{"cluster": "named", "member": "m0"}, targets[0]),
+				group(mapping{"cluster": "named", "member": "m1"}, targets[1]),
+			}},
 		},
 	})
 
@@ -56,7 +64,13 @@ func TestWithoutExporter(t *testing.T) {
 	t.Cleanup(func() { must(t, p.Stop()) })
 
 	details := load(t, "details")
-	for cluster, members := range map[string][]string{"kube-etcd": targets[:2], "prod/store": targets[1:]} {
+	clusters := map[string][]string{
+		"kube-etcd":      targets[:2],
+		"prod/shop/etcd": targets[1:],
+		"prod/bank/etcd": targets[:2],
+		"named/etcd":     {"m0", "m1"},
+	}
+	for cluster, members := range clusters {
 		v := viewer{t: t, prometheus: p.URL, details: details, cluster: cluster}
 		for _, title := range nativePanels {
 			must(t, stack.Await(t.Context(), 3*time.Minute, cluster+": "+title, func() error {
@@ -94,8 +108,8 @@ func (v viewer) checkPanel(title string, members []string) error {
 	}
 
 	foreign := slices.ContainsFunc(all, func(s series) bool {
-		member, named := s.Metric["member"]
-		return named && !slices.Contains(members, member)
+		member := cmp.Or(s.Metric["member"], s.Metric["instance"])
+		return member != "" && !slices.Contains(members, member)
 	})
 
 	if len(all) == 0 || foreign {
@@ -106,10 +120,9 @@ func (v viewer) checkPanel(title string, members []string) error {
 
 // variables resolves the hidden variables, which come after the data source and cluster variables.
 func (v viewer) variables() (*strings.Replacer, error) {
-	pairs := []string{"$__rate_interval", "2m"}
+	pairs := []string{"query_result", "", "$__rate_interval", "2m", "$__interval", "2s", "$__range", "1h", "$cluster", v.cluster}
 	for _, variable := range v.details.Templating.List[2:] {
-		expr := strings.NewReplacer("query_result", "", "$cluster", v.cluster).Replace(variable.Query)
-		found, err := v.query(expr)
+		found, err := v.query(strings.NewReplacer(pairs...).Replace(variable.Query))
 		if err != nil {
 			return nil, err
 		}
@@ -117,8 +130,9 @@ func (v viewer) variables() (*strings.Replacer, error) {
 			return nil, fmt.Errorf("variable %s has the values %v, want exactly one", variable.Name, found)
 		}
 
-		labels := found[0].Metric // At most one of the two labels is set.
-		pairs = append(pairs, "$"+variable.Name, labels["cluster"]+labels["etcd_job"])
+		// The result has at most one label. Earlier pairs win, and $cluster is a prefix of $cluster_label.
+		value := strings.Join(slices.Collect(maps.Values(found[0].Metric)), "")
+		pairs = slices.Insert(pairs, 0, "$"+variable.Name, value)
 	}
 
 	return strings.NewReplacer(pairs...), nil

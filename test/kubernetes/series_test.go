@@ -223,7 +223,8 @@ func shippedSelectors(t *testing.T) map[string]string {
 
 	for _, file := range slices.Concat(glob(t, "alerts/*.yaml"), glob(t, "dashboards/*.json")) {
 		for _, query := range findAll(parseYAML(t, readRepoFile(t, file)), "expr") {
-			must(t, add(file, grafanaDuration.ReplaceAllString(field[string](query), "1m")))
+			text := strings.ReplaceAll(field[string](query), "$member", "member")
+			must(t, add(file, grafanaDuration.ReplaceAllString(text, "1m")))
 		}
 	}
 

@@ -162,7 +162,7 @@ func checkPanel(t *testing.T, p panel) {
 func checkTargets(t *testing.T, queries queryChecker, p panel) {
 	t.Helper()
 	for _, target := range p.Targets {
-		queries.check(t, target.Expr)
+		queries.check(t, strings.ReplaceAll(target.Expr, "$member", "member"))
 
 		legend := target.LegendFormat
 		if p.Type == "timeseries" && legend == p.Title {

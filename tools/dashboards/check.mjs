@@ -35,7 +35,9 @@ function assertDistinct(values, what) {
 
 function checkGraph(grafana, panel, data, theme) {
   const series = data.map((frame) => frame.fields[1]);
-  assertDistinct(series.map((field) => field.config.displayNameFromDS), 'legends');
+  const legends = series.map((field) => field.config.displayNameFromDS);
+  assertDistinct(legends, 'legends');
+  for (const legend of legends) assert.doesNotMatch(legend, /__|^\s*$/);
 
   const automatic = series.filter((field) => field.config.color.mode !== 'fixed');
   assertDistinct(automatic.map((field) => grafana.getFieldSeriesColor(field, theme).color), 'colors');
@@ -49,7 +51,7 @@ function checkTable(grafana, panel, data) {
   assert.deepEqual(titles, declared.filter((title) => titles.includes(title)));
 
   const [names, states] = frame.fields;
-  if (panel.title === 'Members') assertDistinct([...names.values], 'members');
+  if (panel.title === 'Members') checkMembers(frame.fields);
   if (panel.title === 'Clusters') {
     assert.deepEqual([...names.values], clusters);
     assert.match(names.getLinks({ valueRowIndex: 0 })[0].href, /^\/grafana\/d\/etcdops-details\?/);
@@ -57,19 +59,29 @@ function checkTable(grafana, panel, data) {
   }
 }
 
+/** Each of the three members has one row, and none is green while an alarm is active. */
+function checkMembers([names, health, ...others]) {
+  assertDistinct([...names.values], 'members');
+  assert.equal(names.values.length, 3);
+
+  const alarms = others.find((field) => field.state.displayName === 'Alarm')?.values ?? [];
+  if (!alarms.some((value) => value > 0)) return;
+  for (const value of health.values) assert.notEqual(health.display(value).color, health.display(1).color, 'a member is green during an alarm');
+}
+
 /** Only "healthy" may be green, and a missing value must never appear as healthy. */
 function checkStates(field) {
   const healthy = field.display(0);
   assert.equal(healthy.text, 'healthy');
 
-  for (const value of [null, undefined, NaN, 1, 2, 3, 4, 5, 6, 7]) {
+  for (const value of [null, undefined, NaN, 1, 2, 3, 4, 5]) {
     assert.notEqual(field.display(value).color, healthy.color, `the status ${value} is green`);
   }
 }
 
 function checkTimeline(grafana, panel, data) {
   for (const { fields: [, field] } of data) {
-    for (const value of field.values.filter((v) => v !== null)) assert.match(field.display(value).text, /^[a-z]+$/);
+    for (const value of field.values.filter((v) => v !== null)) assert.match(field.display(value).text, /^[a-z ]+$/);
   }
 }
 

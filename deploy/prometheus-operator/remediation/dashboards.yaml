@@ -11,7 +11,7 @@ data:
               "uid": "${datasource}"
             },
             "enable": false,
-            "expr": "1000 * max by (cluster, action) (\n  etcdops_remediation_last_success_timestamp_seconds{cluster=~\"$clusters\", }\n) > 0\n",
+            "expr": "1000 * max by (cluster, action) (\n  etcdops_remediation_last_success_timestamp_seconds{cluster=~\"$clusters\"}\n) > 0\n",
             "iconColor": "purple",
             "name": "Remediation runs",
             "step": "1m",
@@ -147,7 +147,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(min(etcdops_remediation_dry_run{cluster=~\"$clusters\", }) + max(etcdops_remediation_dry_run{cluster=~\"$clusters\", })) / 2",
+              "expr": "(min(etcdops_remediation_dry_run{cluster=~\"$clusters\"}) + max(etcdops_remediation_dry_run{cluster=~\"$clusters\"})) / 2",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -238,7 +238,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(min(etcdops_remediation_paused{cluster=~\"$clusters\", }) + max(etcdops_remediation_paused{cluster=~\"$clusters\", })) / 2",
+              "expr": "(min(etcdops_remediation_paused{cluster=~\"$clusters\"}) + max(etcdops_remediation_paused{cluster=~\"$clusters\"})) / 2",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -313,7 +313,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum(etcdops_remediation_in_progress{cluster=~\"$clusters\", })",
+              "expr": "sum(etcdops_remediation_in_progress{cluster=~\"$clusters\"})",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -331,7 +331,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "State of each action on each cluster. Blocked actions are listed first. Runs are counted over the last 24 hours. A success of recover_space fires EtcdRecoveredFromNoSpace.",
+          "description": "State of each action on each cluster. Blocked actions are listed first, followed by those that have run. A success of recover_space fires EtcdRecoveredFromNoSpace.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -487,7 +487,7 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Failures in a day"
+                  "options": "Successes"
                 },
                 "properties": [
                   {
@@ -499,7 +499,42 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Refusals in a day"
+                  "options": "Failures"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  },
+                  {
+                    "id": "thresholds",
+                    "value": {
+                      "mode": "absolute",
+                      "steps": [
+                        {
+                          "color": "transparent",
+                          "value": null
+                        },
+                        {
+                          "color": "#F2CC0C",
+                          "value": 1
+                        }
+                      ]
+                    }
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Refusals"
                 },
                 "properties": [
                   {
@@ -529,11 +564,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "min by (cluster, action) (etcdops_remediation_dry_run{cluster=~\"$clusters\", })",
+              "expr": "min by (cluster, action) (etcdops_remediation_dry_run{cluster=~\"$clusters\"})",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Actions",
+              "legendFormat": "Actions in the last day",
               "range": false,
               "refId": "A"
             },
@@ -542,11 +577,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (cluster, action) (etcdops_remediation_blocked{cluster=~\"$clusters\", } or 0 * etcdops_remediation_dry_run{cluster=~\"$clusters\", })",
+              "expr": "max by (cluster, action) (etcdops_remediation_blocked{cluster=~\"$clusters\"} or 0 * etcdops_remediation_dry_run{cluster=~\"$clusters\"})",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Actions",
+              "legendFormat": "Actions in the last day",
               "range": false,
               "refId": "B"
             },
@@ -555,11 +590,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "time() - max by (cluster, action) (etcdops_remediation_last_success_timestamp_seconds{cluster=~\"$clusters\", } > 0)",
+              "expr": "time() - max by (cluster, action) (etcdops_remediation_last_success_timestamp_seconds{cluster=~\"$clusters\"} > 0)",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Actions",
+              "legendFormat": "Actions in the last day",
               "range": false,
               "refId": "C"
             },
@@ -568,11 +603,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"failed\", cluster=~\"$clusters\", }[1d])))",
+              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"succeeded\", cluster=~\"$clusters\"}[1d])))",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Actions",
+              "legendFormat": "Actions in the last day",
               "range": false,
               "refId": "D"
             },
@@ -581,16 +616,29 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"refused\", cluster=~\"$clusters\", }[1d])))",
+              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"failed\", cluster=~\"$clusters\"}[1d])))",
               "format": "table",
               "instant": true,
               "interval": "30s",
-              "legendFormat": "Actions",
+              "legendFormat": "Actions in the last day",
               "range": false,
               "refId": "E"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "round(sum by (cluster, action) (increase(etcdops_remediation_runs_total{outcome=\"refused\", cluster=~\"$clusters\"}[1d])))",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Actions in the last day",
+              "range": false,
+              "refId": "F"
             }
           ],
-          "title": "Actions",
+          "title": "Actions in the last day",
           "transformations": [
             {
               "id": "merge",
@@ -611,6 +659,7 @@ data:
                   "Value #C": 4,
                   "Value #D": 5,
                   "Value #E": 6,
+                  "Value #F": 7,
                   "action": 1,
                   "cluster": 0
                 },
@@ -619,8 +668,9 @@ data:
                   "Value #A": "Mode",
                   "Value #B": "Blocked",
                   "Value #C": "Since last success",
-                  "Value #D": "Failures in a day",
-                  "Value #E": "Refusals in a day",
+                  "Value #D": "Successes",
+                  "Value #E": "Failures",
+                  "Value #F": "Refusals",
                   "action": "Action",
                   "cluster": "Cluster"
                 }
@@ -633,6 +683,28 @@ data:
                   {
                     "desc": false,
                     "field": "Cluster"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": true,
+                    "field": "Successes"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": true,
+                    "field": "Failures"
                   }
                 ]
               }
@@ -772,7 +844,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (cluster, action, outcome) (\n  etcdops_remediation_runs_total{cluster=~\"$clusters\", } - etcdops_remediation_runs_total{cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "expr": "sum by (cluster, action, outcome) ((etcdops_remediation_runs_total{cluster=~\"$clusters\"} - etcdops_remediation_runs_total{cluster=~\"$clusters\"} offset $__interval) > 0)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -851,7 +923,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max by (cluster, action, check) (etcdops_remediation_blocked{cluster=~\"$clusters\", })",
+              "expr": "max by (cluster, action, check) (etcdops_remediation_blocked{cluster=~\"$clusters\"})",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -869,36 +941,21 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is one of the EtcdFragmented thresholds.",
+          "description": "The eight members on which defragmentation would free the highest percentage of the quota.",
           "fieldConfig": {
             "defaults": {
               "color": {
                 "mode": "palette-classic"
               },
               "custom": {
-                "axisSoftMax": 0.3,
+                "axisSoftMax": 0.2,
                 "drawStyle": "line",
                 "lineWidth": 2,
-                "showPoints": "never",
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
+                "showPoints": "never"
               },
+              "decimals": 0,
               "min": 0,
-              "noValue": "the quota is unknown",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  },
-                  {
-                    "color": "#F2CC0C",
-                    "value": 0.3
-                  }
-                ]
-              },
+              "noValue": "needs the exporter",
               "unit": "percentunit"
             },
             "overrides": [
@@ -935,11 +992,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "(max by (name, member) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:reclaimable{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name, member) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:reclaimable{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "expr": "(max by (cluster, member) (\n    (etcdops_endpoint_db_size_bytes{cluster=~\"$clusters\"} - etcdops_endpoint_db_in_use_bytes{cluster=~\"$clusters\"})\n    / etcdops_endpoint_db_quota_bytes{cluster=~\"$clusters\"}\n  ))\nand topk(8, max_over_time((max by (cluster, member) (\n    (etcdops_endpoint_db_size_bytes{cluster=~\"$clusters\"} - etcdops_endpoint_db_in_use_bytes{cluster=~\"$clusters\"})\n    / etcdops_endpoint_db_quota_bytes{cluster=~\"$clusters\"}\n  ))[$__range:$__interval] @ end()))",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
-              "legendFormat": "{{name}} {{member}}",
+              "legendFormat": "{{cluster}} {{member}}",
               "range": true,
               "refId": "A"
             }

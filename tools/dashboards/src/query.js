@@ -24,7 +24,7 @@ async function ask(view, path, values) {
 /** The values that a variable with query_result() offers. */
 export async function choices(variable, view) {
   const [, expr] = variable.query.match(/^query_result\((.+)\)$/);
-  const found = await ask(view, 'query', { query: fill(expr, view.variables), time: view.to });
+  const found = await ask(view, 'query', { query: fill(expr, timing(view).variables), time: view.to });
 
   const regex = new RegExp(variable.regex.slice(1, -1));
   const lines = found.map(({ metric, value }) => `{${Object.entries(metric).map(([name, text]) => `${name}="${text}"`)}} ${value[1]}`);
@@ -48,31 +48,31 @@ function field(name, type, values) {
   return { name, type, values, config: {} };
 }
 
-async function range(panel, target, view) {
+/** Returns the step of a query, and the view's variables along with Grafana's own. */
+function timing(view, panel = {}, target = {}) {
   const scrape = target.interval ? seconds(target.interval) : defaultScrapeInterval;
   const duration = view.to - view.from;
   const step = scrape * Math.ceil(duration / (panel.maxDataPoints ?? 500) / scrape);
-  const times = Array.from({ length: Math.floor(duration / step) + 1 }, (_, i) => view.to - i * step).reverse();
+  const builtIn = { __interval: `${step}s`, __range: `${duration}s`, __rate_interval: `${Math.max(4 * scrape, step + scrape)}s` };
+  return { step, variables: { ...view.variables, ...builtIn } };
+}
 
-  const query = fill(target.expr, {
-    ...view.variables,
-    __interval: `${step}s`,
-    __range: `${duration}s`,
-    __rate_interval: `${Math.max(4 * scrape, step + scrape)}s`,
-  });
-  const found = await ask(view, 'query_range', { query, start: times[0], end: view.to, step });
+async function range(panel, target, view) {
+  const { step, variables } = timing(view, panel, target);
+  const times = Array.from({ length: Math.floor((view.to - view.from) / step) + 1 }, (_, i) => view.to - i * step).reverse();
+  const found = await ask(view, 'query_range', { query: fill(target.expr, variables), start: times[0], end: view.to, step });
 
   return found.map(({ metric, values }) => {
     const known = new Map(values.map(([at, value]) => [at, number(value)]));
     const value = field('Value', 'number', times.map((at) => known.get(at) ?? null));
     value.labels = metric;
-    value.config.displayNameFromDS = target.legendFormat.replaceAll(/{{(\w+)}}/g, (_, name) => metric[name] ?? '');
+    value.config.displayNameFromDS = fill(target.legendFormat, variables).replaceAll(/{{(\w+)}}/g, (_, name) => metric[name] ?? '');
     return { refId: target.refId, length: times.length, fields: [field('Time', 'time', times.map((at) => at * 1000)), value] };
   });
 }
 
 async function instant(panel, target, view) {
-  const found = await ask(view, 'query', { query: fill(target.expr, view.variables), time: view.to });
+  const found = await ask(view, 'query', { query: fill(target.expr, timing(view, panel, target).variables), time: view.to });
   const names = [...new Set(found.flatMap(({ metric }) => Object.keys(metric)))].sort();
   const fields = [
     field('Time', 'time', found.map(() => view.to * 1000)),
