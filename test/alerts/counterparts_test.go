@@ -20,10 +20,12 @@ const (
 	sizeBytes       = "etcd_mvcc_db_total_size_in_bytes"
 	inUseBytes      = "etcd_mvcc_db_total_size_in_use_in_bytes"
 
-	kvLabels     = `grpc_type="unary",grpc_service="etcdserverpb.KV",`
-	goodReads    = `grpc_server_handled_total{` + kvLabels + `grpc_method="Range",grpc_code="OK"}`
-	goodWrites   = `grpc_server_handled_total{` + kvLabels + `grpc_method="Txn",grpc_code="OK"}`
-	failedWrites = `grpc_server_handled_total{` + kvLabels + `grpc_method="Txn",grpc_code="Unavailable"}`
+	kvLabels      = `grpc_type="unary",grpc_service="etcdserverpb.KV",`
+	startedReads  = `grpc_server_started_total{` + kvLabels + `grpc_method="Range"}`
+	startedWrites = `grpc_server_started_total{` + kvLabels + `grpc_method="Txn"}`
+	goodReads     = `grpc_server_handled_total{` + kvLabels + `grpc_method="Range",grpc_code="OK"}`
+	goodWrites    = `grpc_server_handled_total{` + kvLabels + `grpc_method="Txn",grpc_code="OK"}`
+	failedWrites  = `grpc_server_handled_total{` + kvLabels + `grpc_method="Txn",grpc_code="Unavailable"}`
 
 	readSeconds      = `grpc_server_handling_seconds_bucket{` + kvLabels + `grpc_method="Range",`
 	writeSeconds     = `grpc_server_handling_seconds_bucket{` + kvLabels + `grpc_method="Txn",`
@@ -158,7 +160,7 @@ func TestUpstreamCounterparts(t *testing.T) {
 		}
 	}
 
-	files := append(shippedRules(t), upstream)
+	files := append(ruleFiles(t, "etcd"), upstream)
 	t.Run("healthy", func(t *testing.T) {
 		testRules(t, files, counterpart{}.input(), []check{{alerts: anyAlert, minute: 150, fired: false}})
 	})
@@ -201,6 +203,8 @@ func healthyMember(i int) metrics {
 		quotaBytes:      constant(defaultQuota),
 		sizeBytes:       constant(120e6),
 		inUseBytes:      constant(106e6),
+		startedReads:    perMinute(1000),
+		startedWrites:   perMinute(1000),
 		goodReads:       perMinute(1000),
 		goodWrites:      perMinute(1000),
 		failedWrites:    constant(0),

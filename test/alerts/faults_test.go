@@ -154,7 +154,6 @@ var faults = []fault{
 		name:   "Two-thirds of the database file is unused",
 		lab:    single,
 		want:   []string{"EtcdFragmented"},
-		direct: []string{"EtcdFragmented"},
 		scale:  fast,
 		lasts:  140 * time.Minute,
 		cause:  func(ctx context.Context, s *stack.Stack) error { return s.Fragment(ctx, 32) },
@@ -239,6 +238,13 @@ var faults = []fault{
 		},
 	},
 	{
+		name:   "A member's disk stalls for 3 s every five minutes",
+		want:   []string{"EtcdDiskSlow"},
+		direct: []string{"EtcdDiskSlow"},
+		lab:    lab.Options{Fsync: true},
+		cause:  stallDisk,
+	},
+	{
 		name:   "The database is full",
 		lab:    single,
 		want:   []string{"EtcdAlarmNoSpace"},
@@ -260,9 +266,9 @@ var faults = []fault{
 	},
 	{
 		name:   "The cluster was restored without a revision bump",
-		before: 15 * time.Minute, // The alert compares with revisions that are five to nine minutes old.
 		lab:    single,
 		want:   []string{"EtcdRevisionRegressed"},
+		direct: []string{"EtcdRevisionRegressed"},
 		also:   []string{"EtcdQuorumLost", "EtcdRequestsFailing"}, // These can fire during the restore.
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			return s.Lab.Restore(ctx, filepath.Join(s.BackupDir(), "script.db"))
@@ -310,6 +316,32 @@ func delayFsync(ctx context.Context, s *stack.Stack) error {
 
 	if err := tracer.Start(); err != nil {
 		return fmt.Errorf("start strace: %w", err)
+	}
+	return nil
+}
+
+// stallDisk delays a WAL fsync of the first member every five minutes. The writes in between keep the
+// stalls out of the 99th percentile.
+func stallDisk(ctx context.Context, s *stack.Stack) error {
+	m := s.Lab.Member(0)
+	logs, err := filepath.Glob(filepath.Join(m.DataDir(), "member", "wal", "*.wal"))
+	if err != nil {
+		return err
+	}
+
+	interval := time.Tick(5 * time.Minute)
+	for range 4 {
+		if err := write(ctx, s, 1000); err != nil {
+			return err
+		}
+
+		// The test's load writes every two seconds, so at least one fsync falls into this time.
+		strace := exec.CommandContext(ctx, "timeout", "5", "strace", "-f", "-qq", "-o", "/dev/null", "-P", logs[0],
+			"-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=3000000:when=1", "-p", strconv.Itoa(m.PID()))
+		if output, err := strace.CombinedOutput(); len(output) > 0 {
+			return fmt.Errorf("strace: %w: %s", err, output)
+		}
+		<-interval
 	}
 	return nil
 }

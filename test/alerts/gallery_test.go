@@ -9,8 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdops/etcdops/tools/lab"
 	"github.com/etcdops/etcdops/tools/lab/stack"
 )
 
@@ -117,9 +114,9 @@ func (e *experiment) start(programs string) {
 	must(e.t, e.stack.RemoveRemediator(e.t.Context()), e.stack.Lab.MoveLeader(e.t.Context(), 0))
 	startLoad(e.t, e.stack, 2*time.Second, 50)
 
-	jobs := []string{e.directJob()}
+	jobs := []string{strings.Replace(directJob(e.t, e.stack, "etcd"), "}]", ", refresh_interval: 5s}]", 1)}
 	if e.standIn != nil {
-		address := e.serve("text/plain; version=0.0.4", func() string { return e.standIn(e.caused.Load()) })
+		address := serve(e.t, "text/plain; version=0.0.4", func() string { return e.standIn(e.caused.Load()) })
 		job := fmt.Sprintf("{job_name: stand_in, honor_labels: true, static_configs: [{targets: [%q]}]}", address)
 		must(e.t, e.stack.AddJob(e.t.Context(), job))
 		jobs = append(jobs, job)
@@ -128,42 +125,12 @@ func (e *experiment) start(programs string) {
 	e.startDirectPrometheus(jobs)
 }
 
-// serve starts an HTTP server and returns its address.
-func (e *experiment) serve(contentType string, body func() string) string {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", contentType)
-		fmt.Fprint(w, body())
-	}))
-	e.t.Cleanup(server.Close)
-	return server.Listener.Addr().String()
-}
-
-// directJob returns a scrape job for all series of all members, including members that start later.
-func (e *experiment) directJob() string {
-	l := e.stack.Lab
-	discovery := e.serve("application/json", func() string {
-		var targets []string
-		for _, m := range l.Members() {
-			_, address, _ := strings.Cut(m.HTTPURL(), "://")
-			targets = append(targets, fmt.Sprintf("%q", address))
-		}
-		return `[{"targets": [` + strings.Join(targets, ",") + `]}]`
-	})
-
-	job := fmt.Sprintf("job_name: etcd, http_sd_configs: [{url: 'http://%s', refresh_interval: 5s}]", discovery)
-	if e.lab.TLS != lab.Plain {
-		job += fmt.Sprintf(", scheme: https, tls_config: {ca_file: %q, cert_file: %q, key_file: %q}",
-			l.CAFile(), l.ClientCert(), l.ClientKey())
-	}
-	return "{" + job + "}"
-}
-
 // startDirectPrometheus starts the Prometheus that scrapes etcd without the exporter.
 func (e *experiment) startDirectPrometheus(jobs []string) {
 	t := e.t
 
 	dir := t.TempDir()
-	for _, file := range append(shippedRules(t), upstreamRules(t)) {
+	for _, file := range append(ruleFiles(t, "etcd", "apiserver"), upstreamRules(t)) {
 		text, err := os.ReadFile(file)
 		must(t, err, os.WriteFile(filepath.Join(dir, filepath.Base(file)), text, 0o600))
 	}
@@ -264,14 +231,12 @@ func (e *experiment) check(setup string, fired []alert, want []string) {
 	}
 }
 
-// awaitResolved waits until no alert is firing, except EtcdRequestsFailing, which looks back for hours.
+// awaitResolved waits until no alert is firing.
 func (e *experiment) awaitResolved() {
 	must(e.t, stack.Await(e.t.Context(), e.scaled(2*time.Hour), "all alerts are resolved", func() error {
 		time.Sleep(pollInterval)
-		for id, a := range firing(e.t, e.stack.Prometheus) {
-			if a.Name() != "EtcdRequestsFailing" {
-				return fmt.Errorf("%s is firing", id)
-			}
+		if ids := e.ourFiringAlerts(e.stack.Prometheus); len(ids) > 0 {
+			return fmt.Errorf("still firing: %v", ids)
 		}
 		return nil
 	}))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package alerts tests the alerts with real etcd members, Prometheus, Alertmanager and the
-// remediator. TestLoop causes problems that the remediator solves. Three slow tests have their own
-// targets: make gallery causes many kinds of faults, make soak causes none, and make prevention
-// fills a database in real time.
+// remediator. TestLoop causes problems that the remediator solves. The slow tests have their own
+// targets: make gallery causes many kinds of faults, make soak causes none, make prevention fills a
+// database in real time, and make rule-engines measures the rules' cost and runs them in vmalert.
 package alerts
 
 import (

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -52,37 +51,22 @@ type check struct {
 	fired  bool
 }
 
-// shippedRules returns the rule files of an installation without a remediator.
-func shippedRules(t *testing.T) []string {
+// ruleFiles returns the shipped rule files of the given sources.
+func ruleFiles(t *testing.T, sources ...string) (files []string) {
 	t.Helper()
 
-	dir, err := filepath.Abs(filepath.Join(root, "alerts"))
-	must(t, err)
-
-	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
-	must(t, err)
-
-	return slices.DeleteFunc(files, func(file string) bool {
-		return filepath.Base(file) == "etcdops-remediation.yaml"
-	})
-}
-
-// groupNames returns the names of the groups in rule files.
-func groupNames(t *testing.T, files []string) (names []string) {
-	t.Helper()
-
-	for _, file := range files {
-		for _, group := range readGroups(t, file) {
-			names = append(names, group.Name)
-		}
+	for _, source := range sources {
+		file, err := filepath.Abs(filepath.Join(root, "alerts", "etcdops-"+source+".yaml"))
+		must(t, err)
+		files = append(files, file)
 	}
-	return names
+	return files
 }
 
 type ruleGroup struct {
-	Name  string
 	Rules []struct {
 		Alert  string
+		Expr   string
 		Labels map[string]string
 	}
 }
@@ -116,9 +100,8 @@ func testRules(t *testing.T, files []string, input []series, checks []check) {
 	}
 
 	text, err := yaml.Marshal(object{
-		"rule_files":       files,
-		"group_eval_order": groupNames(t, files), // The default order is random.
-		"tests":            []object{{"interval": "1m", "input_series": input, "promql_expr_test": queries}},
+		"rule_files": files,
+		"tests":      []object{{"interval": "1m", "input_series": input, "promql_expr_test": queries}},
 	})
 	must(t, err)
 

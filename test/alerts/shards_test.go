@@ -41,7 +41,6 @@ func TestShards(t *testing.T) {
 	f.await("every cluster has one target", `count by (cluster) (up{job="etcd_cluster"}) == 1`, all)
 	f.await("every member is probed once", `sum by (cluster) (etcdops_endpoint_up{team="a"}) == 3`, all)
 	f.await("every member is scraped once", `count by (cluster) (etcd_server_has_leader{team="a"}) == 3`, all)
-	f.await("each cluster's shard is recorded", `count by (cluster) (cluster_instance:etcdops_owner:last{shards="3"}) == 1`, all)
 
 	orphans := f.clustersOf(f.shards[0])
 	removed := f.clustersOf(f.shards[1])[0]
@@ -55,25 +54,23 @@ func TestShards(t *testing.T) {
 		exporterDown = `ALERTS{alertname="EtcdExporterDown", alertstate="firing"}`
 		degraded     = `ALERTS{alertname="EtcdMonitoringDegraded", alertstate="firing", reason=%q}`
 	)
-	f.await("the removal is recognized", "cluster:etcdops_exporter:removed", []string{removed})
 	f.await("an alert fires for the invalid cluster", fmt.Sprintf(degraded, "cluster_configuration"), []string{invalid})
 	f.await("alerts fire for the stopped shard's clusters", exporterDown, orphans)
-	f.await("an alert fires for the missing shard", fmt.Sprintf(degraded, "shards"), []string{""})
 	f.await("the removed cluster has no alert", fmt.Sprintf("ALERTS{cluster=%q}", removed), nil)
 
 	// With shortened timers, a busy host can briefly fire any alert.
 	if *shippedTimers {
 		const others = `last_over_time(ALERTS{alertstate="firing", alertname!="EtcdExporterDown", ` +
-			`reason!~"shards|cluster_configuration"}[1d])`
+			`reason!="cluster_configuration"}[1d])`
 		f.await("nothing else has fired", others, nil)
 		f.await("no alert has fired for any other cluster", "last_over_time("+exporterDown+"[1d])", orphans)
 	}
 
-	// Once Prometheus restarts, it cannot discover the stopped shard's clusters, so they have no targets.
+	// Once Prometheus restarts, it cannot discover the stopped shard's clusters, so the alert names the shard.
 	must(t, f.prometheus.Stop())
 	f.startPrometheus()
-	f.await("alerts fire for the stopped shard's clusters after Prometheus restarts",
-		fmt.Sprintf("timestamp(%s) > %d", exporterDown, time.Now().Unix()+1), orphans)
+	shardDown := fmt.Sprintf(`ALERTS{alertname="EtcdExporterDown", alertstate="firing", instance=%q}`, strings.TrimPrefix(f.shards[0].URL, "http://"))
+	f.await("an alert fires for the stopped shard after Prometheus restarts", shardDown, []string{""})
 }
 
 func startFleet(t *testing.T, clusters int) *fleet {

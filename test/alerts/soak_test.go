@@ -8,10 +8,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -161,4 +164,33 @@ func deletePrefix(ctx context.Context, s *stack.Stack, prefix string) error {
 
 	_, err = client.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
 	return errors.Join(err, s.Write(ctx))
+}
+
+// serve starts an HTTP server and returns its address.
+func serve(t *testing.T, contentType string, body func() string) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", contentType)
+		fmt.Fprint(w, body())
+	}))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+// directJob returns a scrape job for all series of all members, including members that start later.
+func directJob(t *testing.T, s *stack.Stack, name string) string {
+	discovery := serve(t, "application/json", func() string {
+		var targets []string
+		for _, m := range s.Lab.Members() {
+			_, address, _ := strings.Cut(m.HTTPURL(), "://")
+			targets = append(targets, fmt.Sprintf("%q", address))
+		}
+		return `[{"targets": [` + strings.Join(targets, ",") + `]}]`
+	})
+
+	job := fmt.Sprintf("job_name: %s, http_sd_configs: [{url: 'http://%s'}]", name, discovery)
+	if strings.HasPrefix(s.Lab.Member(0).HTTPURL(), "https:") {
+		job += fmt.Sprintf(", scheme: https, tls_config: {ca_file: %q, cert_file: %q, key_file: %q}",
+			s.Lab.CAFile(), s.Lab.ClientCert(), s.Lab.ClientKey())
+	}
+	return "{" + job + "}"
 }

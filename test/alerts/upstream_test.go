@@ -56,7 +56,7 @@ func TestUpstreamInputs(t *testing.T) {
 			if test.Interval != "1m" {
 				t.Fatalf("the interval is %s, want 1m", test.Interval)
 			}
-			testRules(t, shippedRules(t), completeSeries(test.Input), checks)
+			testRules(t, ruleFiles(t, "etcd"), completeSeries(test.Input), checks)
 		})
 	}
 
@@ -89,7 +89,7 @@ func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 		for _, alert := range original.Firing {
 			checks = append(checks, check{alerts: ours, minute: minute, fired: true})
 			if member := alert.Labels["instance"]; member != "" {
-				others := fmt.Sprintf("%s, member!=%q", ours, member)
+				others := fmt.Sprintf("%s, instance!=%q", ours, member)
 				checks = append(checks, check{alerts: others, minute: minute, fired: false})
 			}
 		}
@@ -129,10 +129,9 @@ func completeSeries(input []series) (completed []series) {
 			whileUp = beforeOutage + " stale"
 		}
 
-		added := metrics{"up": whileUp, serverID(i): whileUp, hasLeader: whileUp}
+		added := metrics{"up": whileUp, serverID(i): whileUp, hasLeader: whileUp, quotaBytes: constant(defaultQuota), startedReads: whileUp}
 		if size, known := given[sizeBytes]; known {
 			added[inUseBytes] = size
-			added[quotaBytes] = constant(defaultQuota)
 		}
 
 		maps.DeleteFunc(added, func(name, _ string) bool { return given[name] != "" })

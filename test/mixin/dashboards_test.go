@@ -93,7 +93,7 @@ func decodeStrictly(text string) error {
 
 func TestDashboards(t *testing.T) {
 	m := render(t, defaultMixin)
-	queries := newQueryChecker(t, m)
+	queries := newQueryChecker(t)
 	checkSummary(t, m.GrafanaDashboards["etcdops-details.json"])
 
 	const maxUIDLength = 40 // Grafana's limit

@@ -27,20 +27,19 @@ import (
 const (
 	root         = "../.."
 	defaultMixin = "import 'mixin/mixin.libsonnet'"
+	allSources   = "(" + defaultMixin + ") { _config+:: { sources: ['exporter', 'etcd', 'apiserver', 'remediation'] } }"
 )
 
 type rule struct {
 	Alert       string
-	Record      string
 	Expr        string
 	Labels      map[string]string
 	Annotations map[string]string
 }
 
 type ruleGroup struct {
-	Name     string
-	Interval string
-	Rules    []rule
+	Name  string
+	Rules []rule
 }
 
 // mixin is a rendered mixin.
@@ -80,7 +79,7 @@ type queryChecker struct {
 	metrics       map[string]bool
 }
 
-func newQueryChecker(t *testing.T, m mixin) queryChecker {
+func newQueryChecker(t *testing.T) queryChecker {
 	t.Helper()
 	binary, err := stack.Tool(root, "prometheus")
 	need.Tool(t, err)
@@ -90,7 +89,7 @@ func newQueryChecker(t *testing.T, m mixin) queryChecker {
 	must(t, err)
 	t.Cleanup(func() { must(t, prometheus.Stop()) })
 
-	checker := queryChecker{prometheusURL: prometheus.URL, metrics: knownMetrics(t, m)}
+	checker := queryChecker{prometheusURL: prometheus.URL, metrics: knownMetrics(t)}
 	must(t, stack.Await(t.Context(), time.Minute, "Prometheus is ready", func() error {
 		_, err := checker.parse(t.Context(), "up")
 		return err
@@ -98,9 +97,9 @@ func newQueryChecker(t *testing.T, m mixin) queryChecker {
 	return checker
 }
 
-// knownMetrics returns the metric names that queries may use. The names come from docs/metrics.md, the
-// recording rules, and the lists of third-party metrics in testdata.
-func knownMetrics(t *testing.T, m mixin) map[string]bool {
+// knownMetrics returns the metric names that queries may use. The names come from docs/metrics.md and
+// the lists of third-party metrics in testdata.
+func knownMetrics(t *testing.T) map[string]bool {
 	t.Helper()
 	names := map[string]bool{"up": true, "ALERTS": true}
 
@@ -122,11 +121,6 @@ func knownMetrics(t *testing.T, m mixin) map[string]bool {
 		}
 	}
 
-	for _, r := range m.rules() {
-		if r.Record != "" {
-			names[r.Record] = true
-		}
-	}
 	return names
 }
 

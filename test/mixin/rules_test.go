@@ -13,8 +13,8 @@ import (
 
 // TestRules checks the conventions for every rule. Every alert must also have a runbook and a panel.
 func TestRules(t *testing.T) {
-	m := render(t, defaultMixin)
-	queries := newQueryChecker(t, m)
+	m := render(t, allSources)
+	queries := newQueryChecker(t)
 
 	var panelDescriptions strings.Builder
 	for _, d := range m.GrafanaDashboards {
@@ -25,13 +25,9 @@ func TestRules(t *testing.T) {
 
 	runbooks := map[string]bool{"README.md": true}
 	for _, r := range m.rules() {
-		t.Run(r.Alert+r.Record+" "+r.Labels["severity"]+r.Labels["reason"], func(t *testing.T) {
+		t.Run(strings.Join([]string{r.Alert, r.Labels["source"], r.Labels["severity"], r.Labels["reason"]}, " "), func(t *testing.T) {
 			queries.check(t, r.Expr)
 			checkExpression(t, r.Expr)
-			if r.Alert == "" {
-				return
-			}
-
 			checkAnnotations(t, r)
 			checkRunbook(t, r)
 			runbooks[r.Alert+".md"] = true
@@ -62,8 +58,8 @@ func checkExpression(t *testing.T, expr string) {
 	aggregation := regexp.MustCompile(`\bby \(([^)]*)\)`)
 	for _, match := range aggregation.FindAllStringSubmatch(expr, -1) {
 		labels := match[1]
-		keepsCluster := strings.HasPrefix(labels, "cluster") || strings.HasPrefix(labels, "resolved_cluster")
-		if !keepsCluster {
+		isJoinKey := labels == "host"
+		if !strings.HasPrefix(labels, "cluster") && !isJoinKey {
 			t.Errorf("the cluster label is lost in %s", expr)
 		}
 	}
@@ -78,7 +74,8 @@ func checkAnnotations(t *testing.T, alert rule) {
 	}
 
 	description := alert.Annotations["description"]
-	if !strings.Contains(description, "$labels.cluster ") || !strings.HasSuffix(description, ".") {
+	namesCluster := strings.Contains(description, "$labels.cluster ") || alert.Labels["reason"] == "no_data"
+	if !namesCluster || !strings.HasSuffix(description, ".") {
 		t.Errorf("the description does not name the cluster, or is not a sentence: %q", description)
 	}
 
@@ -111,24 +108,36 @@ func checkRunbook(t *testing.T, alert rule) {
 	}
 }
 
-// TestEtcdSelector checks that the rules use the configured selector for the metrics that every Go
-// program exports. With a hard-coded job name, EtcdMemoryHigh would never fire for other jobs.
-func TestEtcdSelector(t *testing.T) {
-	m := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: { etcdSelector: 'job="store"' } }`)
-	processMetric := regexp.MustCompile(`\b(?:go|process)_\w+(\{[^}]*\})?`)
+// TestFlat checks the limits that keep the rules readable, cheap, and acceptable to Mimir.
+func TestFlat(t *testing.T) {
+	m := render(t, allSources)
 
-	var found int
+	for _, group := range m.PrometheusAlerts.Groups {
+		if len(group.Rules) > 20 {
+			t.Errorf("%s has %d rules, want at most 20", group.Name, len(group.Rules))
+		}
+	}
+
+	// Only etcdops exports etcdops_*. Any job could export the other metrics.
+	sharedMetric := regexp.MustCompile(`\b(?:up|(?:etcd|apiserver|grpc|go|process|node|kube)_\w+)\b(\{[^}]*\})?`)
+	quoted := regexp.MustCompile(`"[^"]*"|\b(?:by|without) \([^)]*\)`)
+
+	var lines int
 	for _, r := range m.rules() {
-		for _, match := range processMetric.FindAllStringSubmatch(r.Expr, -1) {
-			found++
-			if match[1] != `{job="store"}` {
-				t.Errorf("%s%s reads %s", r.Alert, r.Record, match[0])
+		lines += strings.Count(strings.TrimSpace(r.Expr), "\n") + 1
+		if r.Alert == "" || strings.Contains(r.Expr, "ALERTS") {
+			t.Errorf("rules must not depend on each other:\n%s", r.Expr)
+		}
+
+		for _, match := range sharedMetric.FindAllStringSubmatch(quoted.ReplaceAllString(r.Expr, ""), -1) {
+			if !strings.Contains(match[1], "job=") {
+				t.Errorf("%s reads %s in every job", r.Alert, match[0])
 			}
 		}
 	}
 
-	if found == 0 {
-		t.Error("no rule reads a go_ or process_ metric")
+	if len(m.rules()) > 70 || lines > 300 {
+		t.Errorf("got %d rules with %d lines, want at most 70 and 300", len(m.rules()), lines)
 	}
 }
 
@@ -141,10 +150,9 @@ func TestConfig(t *testing.T) {
 		remediatorSelector: 'job="c"',
 		namespace: 'monitoring',
 		alertLabels: { team: 'platform' },
-		mirrors: [{ source: 'prod', mirror: 'standby' }],
-		memoryLimitBytes: 8 * 1024 * 1024 * 1024,
+		etcdQuotaBytes: 8 * 1024 * 1024 * 1024,
 		runbookURLPattern: 'https://wiki.example/%s',
-		groups+: { performance: false },
+		sources: ['exporter', 'etcd', 'remediation'],
 	} }`)
 
 	// defaultLabel matches "cluster" in a grouping clause, a label matcher, or an annotation template.
@@ -154,21 +162,23 @@ func TestConfig(t *testing.T) {
 	}
 
 	for _, group := range m.PrometheusAlerts.Groups {
-		if group.Name == "etcdops-performance" && len(group.Rules) > 0 {
-			t.Error("the disabled group still has rules")
+		if group.Name == "etcdops-apiserver" {
+			t.Error("a source that was not chosen has rules")
 		}
 	}
 
-	queries := newQueryChecker(t, m)
+	queries := newQueryChecker(t)
 	for _, r := range m.rules() {
 		if _, err := queries.parse(t.Context(), r.Expr); err != nil {
-			t.Errorf("%s%s: %v\n%s", r.Alert, r.Record, err, r.Expr)
+			t.Errorf("%s: %v\n%s", r.Alert, err, r.Expr)
 		}
-		if r.Alert == "" {
-			continue
+		if strings.Contains(r.Expr, `job=~".*etcd"`) || strings.Contains(r.Expr, "etcd_server_quota_backend_bytes") {
+			t.Errorf("%s ignores a setting:\n%s", r.Alert, r.Expr)
 		}
 
-		if r.Labels["team"] != "platform" || r.Labels["namespace"] != "monitoring" {
+		// Alerts from etcd's own metrics keep their target's namespace.
+		hasNamespace := r.Labels["namespace"] == "monitoring"
+		if r.Labels["team"] != "platform" || hasNamespace == (r.Labels["source"] == "etcd") {
 			t.Errorf("%s has the labels %v", r.Alert, r.Labels)
 		}
 		if url := r.Annotations["runbook_url"]; url != "https://wiki.example/"+r.Alert {
@@ -191,18 +201,4 @@ func TestReadmeExample(t *testing.T) {
 	}
 
 	render(t, example)
-}
-
-// TestLongRanges checks that only groups with their own interval read more than an hour of samples.
-func TestLongRanges(t *testing.T) {
-	m := render(t, defaultMixin)
-	longRange := regexp.MustCompile(`\[(\d+[dwy]|[2-9]h|\d\d+h)`)
-
-	for _, group := range m.PrometheusAlerts.Groups {
-		for _, r := range group.Rules {
-			if group.Interval == "" && longRange.MatchString(r.Expr) {
-				t.Errorf("%s%s belongs in rules/history.libsonnet:\n%s", r.Alert, r.Record, r.Expr)
-			}
-		}
-	}
 }
