@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -66,11 +67,11 @@ func TestShards(t *testing.T) {
 		f.await("no alert has fired for any other cluster", "last_over_time("+exporterDown+"[1d])", orphans)
 	}
 
-	// Once Prometheus restarts, it cannot discover the stopped shard's clusters, so the alert names the shard.
+	// Once Prometheus restarts, it cannot discover the stopped shard's clusters, so they have no targets.
 	must(t, f.prometheus.Stop())
 	f.startPrometheus()
-	shardDown := fmt.Sprintf(`ALERTS{alertname="EtcdExporterDown", alertstate="firing", instance=%q}`, strings.TrimPrefix(f.shards[0].URL, "http://"))
-	f.await("an alert fires for the stopped shard after Prometheus restarts", shardDown, []string{""})
+	f.await("alerts fire for the stopped shard's clusters after Prometheus restarts",
+		fmt.Sprintf("timestamp(%s) > %d", exporterDown, time.Now().Unix()+1), orphans)
 }
 
 func startFleet(t *testing.T, clusters int) *fleet {
@@ -132,12 +133,17 @@ func (f *fleet) configurePrometheus() {
 	}
 	if !*shippedTimers {
 		must(f.t, stack.ScaleRuleFiles(rules, scale))
-		changes = append(changes, ": 30s", ": 1s", ": 10s", ": 1s", ": 1m", ": 1s")
+		changes = append(changes, ": 30s", ": 1s", ": 10s", ": 1s")
 	}
 
 	shipped, err := os.ReadFile(filepath.Join(root, "deploy", "prometheus-shards.yml"))
 	must(f.t, err)
-	f.write("prometheus.yml", strings.NewReplacer(changes...).Replace(string(shipped)))
+
+	config := strings.NewReplacer(changes...).Replace(string(shipped))
+	if !*shippedTimers {
+		config = regexp.MustCompile(`- url: (\S+)`).ReplaceAllString(config, `- {url: "$1", refresh_interval: 1s}`)
+	}
+	f.write("prometheus.yml", config)
 }
 
 func (f *fleet) startPrometheus() {
