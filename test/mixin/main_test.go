@@ -167,11 +167,11 @@ func (c queryChecker) check(t *testing.T, query string) {
 	}
 }
 
-// exists reports whether a known metric, or a known histogram's _bucket series, matches the pattern.
+// exists reports whether a known metric, or a series of a known histogram, matches the pattern.
 func (c queryChecker) exists(pattern string) bool {
 	matcher := regexp.MustCompile("^(?:" + pattern + ")$")
 	for name := range c.metrics {
-		if matcher.MatchString(name) || matcher.MatchString(name+"_bucket") {
+		if matcher.MatchString(name) || matcher.MatchString(name+"_bucket") || matcher.MatchString(name+"_count") {
 			return true
 		}
 	}
