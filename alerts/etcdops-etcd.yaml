@@ -176,7 +176,8 @@ groups:
           summary: "etcd monitoring is degraded."
         expr: |
           group by (cluster) (etcdops_cluster_has_quorum == 1 unless on (cluster) etcd_server_has_leader{job=~".*etcd"})
-          or absent(group(etcd_server_has_leader{job=~".*etcd"} or last_over_time(etcdops_endpoint_up[1h])))
+          or absent(etcd_server_has_leader{job=~".*etcd"} or up{job=~"etcd_cluster|.*etcd[-_]exporter"}
+            or last_over_time(etcdops_endpoint_up[1h]))
         for: "15m"
         labels:
           reason: "no_data"
@@ -226,7 +227,7 @@ groups:
             or avg_over_time(etcd_server_has_leader{job=~".*etcd", via=""}[2m]) <= 0.5
             or changes(process_start_time_seconds{job=~".*etcd", via=""}[1h]) >= 3 and up{job=~".*etcd", via=""}
           ) and on (cluster, namespace, job) max_over_time(up{job=~".*etcd", via=""}[6h]) == 1
-        for: "4m"
+        for: "5m"
         keep_firing_for: "4m"
         labels:
           severity: "warning"
@@ -250,6 +251,7 @@ groups:
           max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m]))) >= 3
           unless max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m])))
             < 3 + sum by (cluster, namespace, job) (changes(process_start_time_seconds{job=~".*etcd", via=""}[15m]))
+          unless on (cluster) changes(etcdops_endpoint_raft_term[15m]) > 0
         for: "5m"
         keep_firing_for: "1m"
         labels:
@@ -287,8 +289,9 @@ groups:
                 and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
             ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.35
           )
-          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
-            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "11m"
         keep_firing_for: "3m"
         labels:
@@ -308,8 +311,9 @@ groups:
               and etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} offset 1h
               unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.3
           )
-          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
-            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "31m"
         keep_firing_for: "3m"
         labels:

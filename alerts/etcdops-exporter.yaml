@@ -30,7 +30,7 @@ groups:
         expr: |
           max by (cluster, member) (avg_over_time(etcdops_member_healthy{member!=""}[2m])) <= 0.5
           or min by (cluster, member) (changes(etcdops_member_healthy[1h]) and etcdops_member_healthy) >= 2 * 3
-        for: "3m"
+        for: "4m"
         keep_firing_for: "5m"
         labels:
           severity: "warning"

@@ -65,7 +65,10 @@ function(config)
     {
       // A better source makes up for this one, so that loading all files does no harm.
       alert: 'EtcdMonitoringDegraded',
-      expr: 'absent(%(size)s or etcd_server_has_leader{%(etcdSelector)s} or etcdops_endpoint_up{%(exporterSelector)s})' % fields,
+      expr: |||
+        absent(%(size)s or etcd_server_has_leader{%(etcdSelector)s}
+          or etcdops_endpoint_up{%(exporterSelector)s} or up{job=~"%(exporterJobs)s", %(exporterSelector)s})
+      ||| % fields,
       'for': '15m',
       labels: { severity: 'warning', reason: 'no_data' },
       annotations: { description: 'Prometheus has no apiserver_storage_size_bytes in a job that the rules select, so a full database would go unnoticed.' },

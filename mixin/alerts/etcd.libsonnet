@@ -225,7 +225,8 @@ local monitoring(config) = [
     alert: 'EtcdMonitoringDegraded',
     expr: |||
       group by (%(cluster)s) (etcdops_cluster_has_quorum{%(exporterSelector)s} == 1 unless on (%(cluster)s) etcd_server_has_leader{%(etcdSelector)s})
-      or absent(group(etcd_server_has_leader{%(etcdSelector)s} or last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[1h])))
+      or absent(etcd_server_has_leader{%(etcdSelector)s} or up{job=~"%(exporterJobs)s", %(exporterSelector)s}
+        or last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[1h]))
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning', reason: 'no_data' },
@@ -276,9 +277,11 @@ local direct(config) =
   local quota = quotaLow(config, fields {
     labels: config.etcdMember,
     database: 'The database of member %(memberName)s of cluster %(clusterName)s' % config,
+    // If clients stop writing, only the exporter still sees the alarm.
     unlessFull: |||
-      unless on (%(etcdCluster)s) (%(size)s / %(quota)s > 0.95
-        and on (%(etcdCluster)s) %(rejected)s > 0)
+      unless on (%(etcdCluster)s) (%(size)s / %(quota)s >= 1
+        or %(size)s / %(quota)s > 0.95 and on (%(etcdCluster)s) %(rejected)s > 0)
+      unless on (%(cluster)s) etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s} == 1
     ||| % fields,
   });
 
@@ -311,7 +314,7 @@ local direct(config) =
           or changes(process_start_time_seconds{%(directSelector)s}[1h]) >= %(memberOutages)s and %(up)s
         ) %(andJobHasWorked)s
       ||| % fields,
-      'for': '4m',
+      'for': '5m',
       keep_firing_for: '4m',
       labels: { severity: 'warning' },
       annotations: { description: 'Member %(memberName)s of cluster %(clusterName)s is down, has no leader, or is restarting repeatedly.' % config },
@@ -324,12 +327,14 @@ local direct(config) =
       annotations: { description: 'Member %(memberName)s of cluster %(clusterName)s is still a learner.' % config },
     },
     {
-      // etcd counts one leader change whenever a member starts, so restarts raise the limit.
+      // etcd counts one leader change whenever a member starts, so restarts raise the limit. The exporter
+      // counts differently, so its alert could start later. Elections that it sees are left to it.
       alert: 'EtcdLeaderChanges',
       expr: |||
         max by (%(etcdCluster)s) (round(increase(%(leaderChangesTotal)s[15m]))) >= %(leaderChangesSeen)s
         unless max by (%(etcdCluster)s) (round(increase(%(leaderChangesTotal)s[15m])))
           < %(leaderChangesSeen)s + sum by (%(etcdCluster)s) (changes(process_start_time_seconds{%(directSelector)s}[15m]))
+        unless on (%(cluster)s) changes(etcdops_endpoint_raft_term{%(exporterSelector)s}[15m]) > 0
       ||| % fields,
       'for': '5m',
       keep_firing_for: '1m',

@@ -37,7 +37,7 @@ local members(config) = [
       max by (%(cluster)s, member) (avg_over_time(etcdops_member_healthy{member!="", %(exporterSelector)s}[2m])) <= 0.5
       or min by (%(cluster)s, member) (changes(etcdops_member_healthy{%(exporterSelector)s}[1h]) and etcdops_member_healthy{%(exporterSelector)s}) >= 2 * %(memberOutages)s
     ||| % config,
-    'for': '3m',
+    'for': '4m',
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: { description: 'Member {{ $labels.member }} of cluster %(clusterName)s is down, has no leader, or is failing repeatedly.' % config },

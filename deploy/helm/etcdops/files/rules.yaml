@@ -30,7 +30,7 @@ groups:
         expr: |
           max by (cluster, member) (avg_over_time(etcdops_member_healthy{member!=""}[2m])) <= 0.5
           or min by (cluster, member) (changes(etcdops_member_healthy[1h]) and etcdops_member_healthy) >= 2 * ${memberOutages}
-        for: "3m"
+        for: "4m"
         keep_firing_for: "5m"
         labels:
           severity: "warning"
@@ -576,7 +576,8 @@ groups:
           summary: "etcd monitoring is degraded."
         expr: |
           group by (cluster) (etcdops_cluster_has_quorum == 1 unless on (cluster) etcd_server_has_leader{job=~".*etcd"})
-          or absent(group(etcd_server_has_leader{job=~".*etcd"} or last_over_time(etcdops_endpoint_up[1h])))
+          or absent(etcd_server_has_leader{job=~".*etcd"} or up{job=~"etcd_cluster|.*etcd[-_]exporter"}
+            or last_over_time(etcdops_endpoint_up[1h]))
         for: "15m"
         labels:
           reason: "no_data"
@@ -626,7 +627,7 @@ groups:
             or avg_over_time(etcd_server_has_leader{job=~".*etcd", via=""}[2m]) <= 0.5
             or changes(process_start_time_seconds{job=~".*etcd", via=""}[1h]) >= ${memberOutages} and up{job=~".*etcd", via=""}
           ) and on (cluster, namespace, job) max_over_time(up{job=~".*etcd", via=""}[6h]) == 1
-        for: "4m"
+        for: "5m"
         keep_firing_for: "4m"
         labels:
           severity: "warning"
@@ -650,6 +651,7 @@ groups:
           max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m]))) >= ${leaderChangesSeen}
           unless max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m])))
             < ${leaderChangesSeen} + sum by (cluster, namespace, job) (changes(process_start_time_seconds{job=~".*etcd", via=""}[15m]))
+          unless on (cluster) changes(etcdops_endpoint_raft_term[15m]) > 0
         for: "5m"
         keep_firing_for: "1m"
         labels:
@@ -687,8 +689,9 @@ groups:
                 and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
             ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < ${quotaCriticalFrom}
           )
-          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
-            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "11m"
         keep_firing_for: "3m"
         labels:
@@ -708,8 +711,9 @@ groups:
               and etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} offset 1h
               unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < ${quotaWarningFrom}
           )
-          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
-            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "31m"
         keep_firing_for: "3m"
         labels:
@@ -873,7 +877,9 @@ groups:
           description: "Prometheus has no apiserver_storage_size_bytes in a job that the rules select, so a full database would go unnoticed."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
-        expr: "absent(apiserver_storage_size_bytes{job=~\".*apiservers?\"} or etcd_server_has_leader{job=~\".*etcd\"} or etcdops_endpoint_up)"
+        expr: |
+          absent(apiserver_storage_size_bytes{job=~".*apiservers?"} or etcd_server_has_leader{job=~".*etcd"}
+            or etcdops_endpoint_up or up{job=~"etcd_cluster|.*etcd[-_]exporter"})
         for: "15m"
         labels:
           reason: "no_data"
