@@ -185,8 +185,8 @@ setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE
 	$(GO) test $(SLOW) -count=1 -timeout=90m -v -run TestSetupsInRealTime ./test/kubernetes
 
 .PHONY: gallery
-gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (about one hour; needs Linux, strace and an estimated 8 GB of memory). Use FAULT=REGEXP to select faults.
-	$(GO) test $(SLOW) -count=1 -timeout=3h -parallel=24 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./test/alerts
+gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (about one hour; needs Linux, strace and 12 GB of memory). Use FAULT=REGEXP to select faults.
+	$(GO) test $(SLOW) -count=1 -timeout=3h -parallel=48 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./test/alerts
 
 .PHONY: rule-engines
 rule-engines: etcd-binaries $(TEST_TOOLS) $(call tool,victoria-metrics) $(call tool,vmalert) ## Measure the rules' CPU cost in Prometheus and their delay in vmalert (15 minutes).

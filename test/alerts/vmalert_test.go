@@ -80,8 +80,9 @@ func startVictoriaMetrics(t *testing.T, s *stack.Stack) *stack.Program {
 	text, err := os.ReadFile(filepath.Join(s.Dir(), "prometheus.yml"))
 	must(t, err)
 
-	// VictoriaMetrics rejects the sections for rules and alerting.
+	// VictoriaMetrics rejects the sections for rules and alerting, and the refresh interval that the stack adds.
 	_, jobs, _ := strings.Cut(string(text), "\nscrape_configs:\n")
+	jobs = strings.ReplaceAll(jobs, "refresh_interval: 5s", "")
 	config := filepath.Join(t.TempDir(), "scrape.yml")
 	must(t, os.WriteFile(config, []byte("global: {scrape_interval: 30s}\nscrape_configs:\n"+jobs), 0o600))
 
