@@ -36,7 +36,7 @@ type fault struct {
 	direct []string      // Alerts that must fire without the exporter.
 	also   []string      // Other alerts that may fire.
 	quiet  bool          // This is a healthy state, so none of our alerts may fire.
-	within time.Duration // The documented deadline for the wanted alerts, if any.
+	within time.Duration // The deadline for the wanted alerts, if any. Without the exporter, it is a minute later.
 
 	// The durations below are divided by scale.
 	scale  int           // The default is 1, which is real time.

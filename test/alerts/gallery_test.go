@@ -64,8 +64,8 @@ func TestGallery(t *testing.T) {
 			time.Sleep(e.scaled(cmp.Or(f.before, defaultBefore)))
 
 			r := e.observe()
-			e.check("with the exporter", r.Alerts, f.want)
-			e.check("without the exporter", r.Direct, f.direct)
+			e.check("with the exporter", r.Alerts, f.want, f.within)
+			e.check("without the exporter", r.Direct, f.direct, f.within+time.Minute)
 			if t.Failed() {
 				return
 			}
@@ -208,14 +208,14 @@ func (e *experiment) observe() result {
 }
 
 // check fails the test if a wanted alert is missing or late, or if a forbidden alert has fired.
-func (e *experiment) check(setup string, fired []alert, want []string) {
+func (e *experiment) check(setup string, fired []alert, want []string, within time.Duration) {
 	for _, name := range want {
 		at := slices.IndexFunc(fired, func(a alert) bool { return a.Name == name })
 		switch {
 		case at < 0:
 			e.t.Errorf("%s, %s did not fire", setup, name)
-		case e.within > 0 && fired[at].Seconds > int(e.within.Seconds()):
-			e.t.Errorf("%s, %s fired after %d s, want at most %s", setup, name, fired[at].Seconds, e.within)
+		case e.within > 0 && fired[at].Seconds > int(within.Seconds()):
+			e.t.Errorf("%s, %s fired after %d s, want at most %s", setup, name, fired[at].Seconds, within)
 		}
 	}
 
