@@ -6,24 +6,26 @@ defaultRules:
   rules:
     etcd: false
 
-# You can keep the built-in etcd scrape job, because the etcdops alerts and dashboards use it. If its
-# targets are down, as they are with kubeadm's defaults, disable it. Doing so also removes the
-# built-in etcd dashboard.
-# kubeEtcd:
-#   enabled: false
-
-# These are the default inhibition rules, with `cluster`, `etcd_job` and `member` added. Without
-# these labels, a critical alert would mute the matching warning for all other clusters and members.
 alertmanager:
   config:
     inhibit_rules:
+      # The stack's default rules. The first one leaves the etcdops alerts alone here, because a critical
+      # alert would mute the warning with the same name for all other clusters and members.
       - source_matchers: ['severity = critical']
-        target_matchers: ['severity =~ warning|info']
-        equal: [namespace, alertname, cluster, etcd_job, member]
+        target_matchers: ['severity =~ warning|info', 'alertname !~ Etcd.+']
+        equal: [namespace, alertname]
       - source_matchers: ['severity = warning']
         target_matchers: ['severity = info']
-        equal: [namespace, alertname, cluster, etcd_job, member]
+        equal: [namespace, alertname]
       - source_matchers: ['alertname = InfoInhibitor']
         target_matchers: ['severity = info']
         equal: [namespace]
       - target_matchers: ['alertname = InfoInhibitor']
+      # A critical alert mutes the warning with the same name about the same object.
+      - source_matchers: [severity="critical"]
+        target_matchers: [severity="warning", alertname=~"EtcdCertificateExpiring|EtcdQuotaLow|EtcdRequestsFailing"]
+        equal: [alertname, cluster, namespace, job, source, member, instance, url, role, subject]
+      # If several sources report the same fault, the exporter's alert mutes the others.
+      - source_matchers: [source="exporter"]
+        target_matchers: [source=~"etcd|apiserver", reason=""]
+        equal: [alertname, cluster, severity]

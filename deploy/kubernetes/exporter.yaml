@@ -219,19 +219,21 @@ spec:
         - {action: labeldrop, regex: namespace|pod|container|endpoint}
         - {targetLabel: cluster, replacement: "prod"}
         - {targetLabel: job, replacement: "etcd"}
+        - {targetLabel: namespace, replacement: "etcdops"}
         - {targetLabel: via, replacement: "etcd_exporter"}
+        - {targetLabel: member, sourceLabels: [__meta_kubernetes_pod_node_name]}
       metricRelabelings:
         - sourceLabels: [__name__]
           action: keep
-          regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+          regex: "etcd_server_(id|has_leader|is_leader|is_learner|quota_backend_bytes)\
             |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
-            |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
-            |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
-            |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+            |etcd_mvcc_(db_total_size_.+|put_total|range_total)\
+            |etcd_debugging_mvcc_(current_revision|compact_revision|watcher_total|slow_watcher_total)\
+            |etcd_disk_(wal_fsync|backend_commit)_duration_seconds_(bucket|count)\
             |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
             |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
             |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
-            |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+            |go_gc_gomemlimit_bytes"
         - sourceLabels: [grpc_method]
           action: drop
           regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot

@@ -192,8 +192,7 @@ spec:
     receiver: discard
     matchers:
       - {name: alertname, matchType: "=~", value: "EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood|EtcdQuotaLow"}
-      - {name: source, matchType: "!=", value: apiserver}
-      - {name: etcd_job, matchType: "=", value: ""}
+      - {name: source, matchType: "=", value: exporter}
     routes:
       - receiver: remediator
         matchers:

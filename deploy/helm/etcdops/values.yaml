@@ -58,7 +58,7 @@ volumeMounts: []
 
 # A DaemonSet that monitors `cluster`.
 exporter:
-  # Install the exporter. If disabled, the alerts use the metrics that Prometheus already collects.
+  # Install the exporter. If you disable it and have no fleet, set `alerts.sources`.
   enabled: true
   # Run without a client certificate and only forward etcd's own metrics from http://127.0.0.1:2381.
   metricsOnly: false
@@ -166,10 +166,25 @@ fleet:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}
 
-# Alerts and their recording rules.
+# Alerting rules. See docs/alerting.md.
 alerts:
-  # Install the alerting and recording rules.
+  # Install the rules.
   enabled: true
+  # The metrics to alert on: any of `exporter`, `etcd`, and `apiserver`. Defaults to the metrics that
+  # the chart's pods provide. The remediator's alerts are installed with the remediator.
+  sources: []
+  # Label matchers that select each source's series. The dashboards also use `etcd` and `apiserver`.
+  selectors:
+    # Optional, because no other program has the exporter's metric names.
+    exporter: ""
+    # Defaults to the chart's own `job="etcd"`, or to `job=~".*etcd"` if the chart has no pods.
+    etcd: ""
+    # Defaults to `job=~".*apiservers?"`.
+    apiserver: ""
+  # The labels that identify a cluster. Alerts keep them, so add those that you route by, such as `team`.
+  clusterLabels: [cluster]
+  # etcd's quota, if its own metrics lack it, as they do on AKS.
+  etcdQuotaBytes: 0
   # Overrides for the thresholds in files/thresholds.yaml, such as `{quotaWarningUsed: 0.6}`.
   # The thresholds are documented in mixin/config.libsonnet.
   thresholds: {}
@@ -177,8 +192,6 @@ alerts:
   disabled: []
   # Additional labels to add to every alert.
   labels: {}
-  # Names of cluster `labels` to copy to that cluster's alerts, such as `[team]`.
-  routingLabels: []
 
 # Dashboard ConfigMaps for the Grafana sidecar.
 dashboards:

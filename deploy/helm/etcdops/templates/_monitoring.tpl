@@ -2,6 +2,8 @@
 The scrape jobs, as a YAML list. operator.yaml converts them to operator resources, and
 "etcdops.prometheusConfig" converts them to plain Prometheus configuration. A job scrapes the pods of
 its `component`. If `discovery` is set, it scrapes the targets that the shards list at that path.
+Alerts from etcd's own metrics take `namespace` and `member` from the target. kubeadm names each member
+after its node.
 */}}
 {{- define "etcdops.jobs" -}}
 {{- $name := .Values.cluster.name -}}
@@ -12,7 +14,8 @@ its `component`. If `discovery` is set, it scrapes the targets that the shards l
   component: exporter
   path: /native
   params: {cluster: [default]}
-  labels: {{ merge (dict "job" "etcd") $labels | toJson }}
+  labels: {{ merge (dict "job" "etcd" "namespace" .Release.Namespace) $labels | toJson }}
+  memberIsNode: true
   keepsEtcdSeries: true
 {{- else if .Values.exporter.enabled }}
 - name: exporter
@@ -24,7 +27,8 @@ its `component`. If `discovery` is set, it scrapes the targets that the shards l
   component: exporter
   path: /native
   params: {cluster: [{{ quote $name }}]}
-  labels: {{ merge (dict "job" "etcd" "via" "etcd_exporter") $labels | toJson }}
+  labels: {{ merge (dict "job" "etcd" "namespace" .Release.Namespace "via" "etcd_exporter") $labels | toJson }}
+  memberIsNode: true
   keepsEtcdSeries: true
 {{- end }}
 
@@ -35,7 +39,11 @@ its `component`. If `discovery` is set, it scrapes the targets that the shards l
 {{- if .Values.fleet.enabled }}
 - {name: fleet, component: fleet, path: /metrics, labels: {job: fleet/etcd_exporter}}
 - {name: fleet-clusters, component: fleet, discovery: /sd, labels: {job: etcd_cluster}}
-- {name: fleet-etcd, component: fleet, discovery: /sd/native, labels: {job: etcd}, keepsEtcdSeries: true}
+- name: fleet-etcd
+  component: fleet
+  discovery: /sd/native
+  labels: {job: etcd, namespace: {{ quote .Release.Namespace }}}
+  keepsEtcdSeries: true
 {{- end }}
 {{- end }}
 
@@ -50,15 +58,15 @@ its `component`. If `discovery` is set, it scrapes the targets that the shards l
 {{- define "etcdops.etcdSeries" -}}
 - source_labels: [__name__]
   action: keep
-  regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+  regex: "etcd_server_(id|has_leader|is_leader|is_learner|quota_backend_bytes)\
     |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
-    |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
-    |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
-    |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+    |etcd_mvcc_(db_total_size_.+|put_total|range_total)\
+    |etcd_debugging_mvcc_(current_revision|compact_revision|watcher_total|slow_watcher_total)\
+    |etcd_disk_(wal_fsync|backend_commit)_duration_seconds_(bucket|count)\
     |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
     |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
     |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
-    |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+    |go_gc_gomemlimit_bytes"
 - source_labels: [grpc_method]
   action: drop
   regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
@@ -149,6 +157,9 @@ scrape_configs:
       {{- range $label, $value := .labels }}
       - {target_label: {{ $label }}, replacement: {{ quote $value }}}
       {{- end }}
+      {{- if and .memberIsNode $needsPods }}
+      - {target_label: member, source_labels: [__meta_kubernetes_pod_node_name]}
+      {{- end }}
     {{- if .keepsEtcdSeries }}
     metric_relabel_configs:
       {{- include "etcdops.etcdSeries" $ | nindent 6 }}
@@ -160,7 +171,7 @@ scrape_configs:
 {{- define "etcdops.alertmanagerConfig" -}}
 route:
   routes:
-    - matchers: [{{ printf "alertname=~%q" (include "etcdops.triggers" .) | squote }}, source!="apiserver", etcd_job=""]
+    - matchers: [{{ printf "alertname=~%q" (include "etcdops.triggers" .) | squote }}, source="exporter"]
       receiver: etcdops_discard
       continue: true
       routes:

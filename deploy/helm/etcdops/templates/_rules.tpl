@@ -3,77 +3,141 @@ The rule groups as a YAML list, with the `alerts` values applied. The argument i
 `make generate` renders files/rules.yaml and files/thresholds.yaml from mixin/.
 */}}
 {{- define "etcdops.ruleGroups" -}}
-{{- $alerts := .Values.alerts | default dict }}
-{{- $disabled := $alerts.disabled | default list }}
-{{- $routingLabels := $alerts.routingLabels | default list }}
-{{- range $name, $value := dict "disabled" $disabled "routingLabels" $routingLabels }}
+{{- $alerts := .Values.alerts }}
+{{- range $name := list "sources" "clusterLabels" "disabled" }}
+  {{- $value := get $alerts $name | default list }}
   {{- if not (kindIs "slice" $value) }}
     {{- fail (printf "alerts.%s must be a list: use --set 'alerts.%s={%v}'" $name $name $value) }}
   {{- end }}
 {{- end }}
 {{- /* --set 'alerts.disabled={}' produces a list with one empty string. */}}
-{{- $disabled = compact $disabled }}
-{{- $routingLabels = compact $routingLabels }}
+{{- $disabled := $alerts.disabled | default list | compact }}
 
-{{- $labels := dict "namespace" .Release.Namespace }}
+{{- $labels := dict }}
 {{- range $name, $value := $alerts.labels }}
-  {{- include "etcdops.checkAlertLabel" (list "alerts.labels" $name) }}
+  {{- include "etcdops.checkLabelName" (list "alerts.labels" $name) }}
+  {{- if has $name (list "alertname" "namespace" "reason" "severity" "source") }}
+    {{- fail (printf "alerts.labels: the %s label is set by the rules and used for routing; choose another name" $name) }}
+  {{- end }}
   {{- if not (kindIs "invalid" $value) }}
     {{- $_ := set $labels $name (kindIs "string" $value | ternary $value (toJson $value)) }}
   {{- end }}
 {{- end }}
-{{- range $routingLabels }}
-  {{- include "etcdops.checkAlertLabel" (list "alerts.routingLabels" (toString .)) }}
-{{- end }}
 
-{{- $text := .Files.Get "files/rules.yaml" }}
+{{- $text := .Files.Get "files/rules.yaml" | replace "${clusterLabels}" (include "etcdops.clusterLabels" .) }}
 {{- range $name, $value := include "etcdops.thresholds" . | fromYaml }}
   {{- $text = replace (printf "${%s}" $name) $value $text }}
 {{- end }}
-{{- if $routingLabels }}
-  {{- $text = replace "${routingLabels}" (join ", " $routingLabels) $text }}
-{{- end }}
 {{- $file := fromYaml $text }}
+{{- $selectors := include "etcdops.alertSelectors" . | fromYaml }}
+{{- $quota := int64 $alerts.etcdQuotaBytes }}
 
 {{- $names := list }}
-{{- $groups := list }}
-{{- range $group := $file.groups }}
-  {{- $rules := list }}
-  {{- range $rule := $group.rules }}
-    {{- if $rule.alert }}
-      {{- $names = append $names $rule.alert }}
-      {{- range $name, $value := $labels }}
-        {{- $_ := set $rule.labels $name $value }}
-      {{- end }}
-      {{- if $routingLabels }}
-        {{- $_ := set $rule "expr" (replace "${expr}" (trimSuffix "\n" $rule.expr) $file.routedExpr) }}
-      {{- end }}
-    {{- end }}
-    {{- $unused := contains "${routingLabels}" $rule.expr }}
-    {{- if not (or $unused (has $rule.alert $disabled)) }}
-      {{- $rules = append $rules $rule }}
-    {{- end }}
-  {{- end }}
-  {{- /* Without a remediator, the remediation alerts would fire forever. */}}
-  {{- if and $rules (or $.Values.remediator.enabled (ne $group.name "etcdops-remediation")) }}
-    {{- $groups = append $groups (set $group "rules" $rules) }}
-  {{- end }}
+{{- range $groups := $file.sources }}
+  {{- range $groups }}{{ range .rules }}{{ $names = append $names .alert }}{{ end }}{{ end }}
 {{- end }}
-
 {{- range $disabled }}
   {{- if not (has . $names) }}
     {{- fail (printf "alerts.disabled: there is no alert %v; the alerts are %s" . ($names | uniq | sortAlpha | join ", ")) }}
   {{- end }}
 {{- end }}
 
+{{- $groups := list }}
+{{- range $source := include "etcdops.sources" . | fromYamlArray }}
+  {{- if not (hasKey $file.sources $source) }}
+    {{- fail (printf "alerts.sources: there is no source %s; choose from exporter, etcd and apiserver" $source) }}
+  {{- end }}
+
+  {{- range $group := get $file.sources $source }}
+    {{- $rules := list }}
+    {{- range $rule := $group.rules }}
+      {{- $expr := $rule.expr }}
+      {{- if $quota }}
+        {{- $expr = regexReplaceAll `etcd_server_quota_backend_bytes\{\$\{etcdSelector\}[^}]*\}` $expr (toString $quota) }}
+      {{- end }}
+      {{- range $name, $selector := $selectors }}
+        {{- $expr = replace (printf "${%sSelector}" $name) $selector $expr }}
+      {{- end }}
+      {{- $_ := set $rule "expr" ($expr | replace ", }" "}" | replace "{}" "") }}
+
+      {{- /* In alerts from etcd's own metrics, the target's namespace identifies the cluster. */}}
+      {{- if ne $source "etcd" }}
+        {{- $_ := set $rule.labels "namespace" $.Release.Namespace }}
+      {{- end }}
+      {{- $_ := set $rule "labels" (merge (dict) $labels $rule.labels) }}
+
+      {{- $asksForQuota := eq (get $rule.labels "reason") "series" }}
+      {{- if not (or (has $rule.alert $disabled) (and $quota $asksForQuota)) }}
+        {{- $rules = append $rules $rule }}
+      {{- end }}
+    {{- end }}
+
+    {{- if $rules }}
+      {{- $groups = append $groups (set $group "rules" $rules) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- toYaml $groups }}
+{{- end }}
+
+{{/* The sources of alerts as a YAML list. By default, they are the ones that the chart installs. */}}
+{{- define "etcdops.sources" -}}
+{{- $sources := .Values.alerts.sources | default list | compact }}
+{{- if not $sources }}
+  {{- if or .Values.fleet.enabled (and .Values.exporter.enabled (not .Values.exporter.metricsOnly)) }}
+    {{- $sources = list "exporter" "etcd" }}
+  {{- else if .Values.exporter.enabled }}
+    {{- $sources = list "etcd" }}
+  {{- else }}
+    {{- fail "no exporter is enabled, so choose the metrics to alert on: --set 'alerts.sources={etcd}' if Prometheus scrapes etcd, or --set 'alerts.sources={apiserver}'" }}
+  {{- end }}
+{{- end }}
+
+{{- if .Values.remediator.enabled }}
+  {{- $sources = append $sources "remediation" }}
+{{- end }}
+{{- $sources | uniq | toYaml }}
+{{- end }}
+
+{{/*
+The selector of each source as a YAML map. If the chart scrapes etcd, only its own job counts. Another job
+for the same members, such as kube-prometheus-stack's kube-etcd, would report every fault a second time.
+*/}}
+{{- define "etcdops.alertSelectors" -}}
+{{- $selectors := (.Files.Get "files/rules.yaml" | fromYaml).selectors }}
+{{- if or .Values.exporter.enabled .Values.fleet.enabled }}
+  {{- $_ := set $selectors "etcd" `job="etcd"` }}
+{{- end }}
+
+{{- range $name, $selector := .Values.alerts.selectors }}
+  {{- if $selector }}
+    {{- if not (regexMatch `^ *\w+ *(=|!=|=~|!~) *".*" *$` $selector) }}
+      {{- fail (printf `alerts.selectors.%s is %s: expected label matchers without braces, such as job="etcd"` $name $selector) }}
+    {{- end }}
+    {{- $_ := set $selectors $name $selector }}
+  {{- end }}
+{{- end }}
+{{- toYaml $selectors }}
+{{- end }}
+
+{{/* The labels that identify a cluster, separated by commas. */}}
+{{- define "etcdops.clusterLabels" -}}
+{{- $names := .Values.alerts.clusterLabels | default list }}
+{{- range $names }}
+  {{- include "etcdops.checkLabelName" (list "alerts.clusterLabels" (toString .)) }}
+{{- end }}
+{{- if not (has "cluster" $names) }}
+  {{- fail "alerts.clusterLabels must include cluster, which the routes and the descriptions use" }}
+{{- end }}
+{{- join ", " $names }}
 {{- end }}
 
 {{/* All thresholds as a YAML map of strings. Numbers are written without an exponent. */}}
 {{- define "etcdops.thresholds" -}}
 {{- $defaults := .Files.Get "files/thresholds.yaml" | fromYaml }}
 {{- $given := dict }}
-{{- range $name, $value := (.Values.alerts | default dict).thresholds }}
+{{- range $name, $value := .Values.alerts.thresholds }}
   {{- if not (hasKey $defaults $name) }}
     {{- fail (printf "alerts.thresholds: there is no threshold %s; the thresholds are %s" $name (keys $defaults | sortAlpha | join ", ")) }}
   {{- end }}
@@ -104,20 +168,12 @@ The rule groups as a YAML list, with the `alerts` values applied. The argument i
   {{- end }}
 {{- end }}
 
-{{- /* floodKeysSteady defaults to five times floodKeys, as in mixin/config.libsonnet. */}}
-{{- if not (hasKey $given "floodKeysSteady") }}
-  {{- $_ := set $all "floodKeysSteady" (mulf 5 $all.floodKeys | toJson) }}
-{{- end }}
-
 {{- toYaml $all }}
 {{- end }}
 
-{{/* Fails if a label cannot be added to alerts. The arguments are the value's path and the label name. */}}
-{{- define "etcdops.checkAlertLabel" -}}
+{{/* Fails if a label name is invalid. The arguments are the value's path and the name. */}}
+{{- define "etcdops.checkLabelName" -}}
 {{- if not (regexMatch "^[a-zA-Z][a-zA-Z0-9_]*$" (last .)) }}
   {{- fail (printf "%s: %q is not a valid label name; use letters, digits and underscores, and begin with a letter" (first .) (last .)) }}
-{{- end }}
-{{- if has (last .) (list "alertname" "namespace" "reason" "severity") }}
-  {{- fail (printf "%s: the %s label is set by the rules and used for routing; choose another name" (first .) (last .)) }}
 {{- end }}
 {{- end }}

@@ -1,7 +1,17 @@
 {{- if and .Values.enabled .Values.dashboards.enabled }}
+{{- $defaults := (.Files.Get "files/rules.yaml" | fromYaml).selectors }}
+{{- $selectors := include "etcdops.alertSelectors" . | fromYaml }}
 {{- range $file, $_ := .Files.Glob "files/dashboards/*.json" }}
 {{- $name := base $file | trimSuffix ".json" | trimPrefix "etcdops-" }}
 {{- if or $.Values.remediator.enabled (ne $name "remediation") }}
+
+{{- /* The dashboards select the same jobs as the alerts. Their queries are JSON strings. */}}
+{{- $text := $.Files.Get $file }}
+{{- range $source := list "etcd" "apiserver" }}
+  {{- $from := get $defaults $source | toRawJson | trimPrefix `"` | trimSuffix `"` }}
+  {{- $to := get $selectors $source | toRawJson | trimPrefix `"` | trimSuffix `"` }}
+  {{- $text = replace $from $to $text }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -12,7 +22,7 @@ metadata:
     {{- end }}
 data:
   {{ base $file }}: |
-    {{- $.Files.Get $file | nindent 4 }}
+    {{- $text | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

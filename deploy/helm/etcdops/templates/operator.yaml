@@ -20,6 +20,9 @@ relabelings:
   {{- range $label, $value := .labels }}
   - {targetLabel: {{ $label }}, replacement: {{ quote $value }}}
   {{- end }}
+  {{- if .memberIsNode }}
+  - {targetLabel: member, sourceLabels: [__meta_kubernetes_pod_node_name]}
+  {{- end }}
 {{- if .keepsEtcdSeries }}
 metricRelabelings:
   {{- include "etcdops.etcdSeries" . | replace "source_labels" "sourceLabels" | nindent 2 }}
@@ -103,8 +106,7 @@ spec:
     receiver: discard
     matchers:
       - {name: alertname, matchType: "=~", value: {{ include "etcdops.triggers" . | quote }}}
-      - {name: source, matchType: "!=", value: apiserver}
-      - {name: etcd_job, matchType: "=", value: ""}
+      - {name: source, matchType: "=", value: exporter}
     routes:
       - receiver: remediator
         matchers:
