@@ -101,7 +101,8 @@ func (c *cluster) awaitTargets(jobs ...string) {
 func (c *cluster) expectWebhooks() {
 	c.t.Helper()
 
-	const alerts = `[{"labels": {"alertname": "EtcdFragmented", "severity": "warning", "cluster": "prod", "namespace": "etcdops"}}]`
+	const alerts = `[{"labels": {"alertname": "EtcdFragmented", "severity": "warning", "source": "exporter", ` +
+		`"cluster": "prod", "namespace": "etcdops"}}]`
 	c.admin(fmt.Sprintf(`curl -fsS -H 'Content-Type: application/json' -d '%s' %s/api/v2/alerts`, alerts, alertmanagerURL))
 
 	c.awaitQuery(`count(etcdops_remediation_webhook_requests_total{code="200"} > 0) == 3`)

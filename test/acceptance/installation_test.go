@@ -53,10 +53,9 @@ func healthyWithoutOperator(t *testing.T, c *cluster) {
 }
 
 func healthyOnlyRules(_ *testing.T, c *cluster) {
-	c.admin(c.block("README.md", "--set exporter.enabled=false"))
-	c.admin(c.block(guide, "--set exporter.enabled=false"))
+	c.admin(c.block("docs/alerting.md", "alerts.sources={apiserver}"))
 
-	c.awaitQuery(`cluster_member:etcdops_quota:used{source="apiserver"} > 0`)
+	c.awaitQuery(`apiserver_storage_size_bytes{job="apiserver"} > 0`)
 	c.record("the rules have the database size from the API servers")
 	c.expectNoAlerts()
 }
@@ -67,7 +66,7 @@ func healthyWithoutCertificate(_ *testing.T, c *cluster) {
 	c.helmTest()
 
 	c.awaitTargets("etcd")
-	c.awaitQuery(`count(cluster_member:etcdops_quota:used) == 3`)
+	c.awaitQuery(`count(etcd_server_quota_backend_bytes{job="etcd", member=~"cp[123]"}) == 3`)
 	c.record("the rules have the quota of 3 members")
 	c.expectNoAlerts()
 }
@@ -78,7 +77,7 @@ func healthyDefault(_ *testing.T, c *cluster) {
 	c.record("the README's commands, with `helm test`, took %s", since(began))
 
 	c.awaitTargets("etcd_exporter", "etcd")
-	c.awaitQuery(`count(cluster_member:etcdops_quota:used) == 3`)
+	c.awaitQuery(`count(count by (member) (etcdops_endpoint_db_quota_bytes)) == 3`)
 	c.awaitQuery(`count(count by (url) (etcdops_endpoint_disk_free_bytes)) == 3`)
 	c.record("the quota and the free disk space of 3 members are known")
 	c.expectNoAlerts()
@@ -90,7 +89,7 @@ func healthyWithPlainManifests(_ *testing.T, c *cluster) {
 	c.admin(c.block(guide, "-f deploy/kubernetes/exporter.yaml"))
 
 	c.awaitTargets("etcd_exporter", "etcd")
-	c.awaitQuery(`count(cluster_member:etcdops_quota:used) == 3`)
+	c.awaitQuery(`count(count by (member) (etcdops_endpoint_db_quota_bytes)) == 3`)
 	c.record("with existing Secrets and without a Helm release, the rules have the quota of 3 members")
 	c.expectNoAlerts()
 }
@@ -299,7 +298,7 @@ func (c *cluster) expectNoAlerts() {
 	c.record("%d rules, no alert pending for %s, none ever firing", len(rules), quiet)
 }
 
-// rule is an alerting or recording rule that Prometheus has loaded.
+// rule is an alerting rule that Prometheus has loaded.
 type rule struct {
 	Name      string
 	Query     string

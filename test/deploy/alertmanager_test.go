@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,7 +19,8 @@ import (
 )
 
 // TestRoutes checks that every alert goes to the receiver for its severity. Alerts that trigger
-// remediation also go to the remediator.
+// remediation also go to the remediator. The same alerts from another source do not: the remediator
+// would reject them, or act on a different etcd cluster that has the same `cluster` label.
 func TestRoutes(t *testing.T) {
 	for _, r := range alerts(t, "alerts/*.yaml") {
 		want := r.Labels["severity"]
@@ -32,7 +33,7 @@ func TestRoutes(t *testing.T) {
 		}
 	}
 
-	flood := rule{Alert: "EtcdKeysFlood", Labels: map[string]string{"severity": "warning"}}
+	flood := rule{Alert: "EtcdKeysFlood", Labels: map[string]string{"severity": "warning", "source": "exporter"}}
 	for group, want := range map[string]string{"events": "etcd_remediator,warning", "pods": "warning"} {
 		if got := receivers(t, alertmanagerFile, flood, "cluster=prod", "group="+group); got != want {
 			t.Errorf("a flood of %s is sent to %s, want %s", group, got, want)
@@ -45,38 +46,14 @@ func TestRoutes(t *testing.T) {
 func TestChartRoutes(t *testing.T) {
 	file := chartRoutes(t)
 	for _, r := range alerts(t, "alerts/*.yaml") {
-		// The chart selects by name alone, because the remediator checks the other labels itself.
+		// The chart selects by name and source, because the remediator checks the other labels itself.
 		want := "pager"
-		if slices.Contains(stack.Triggers, r.Alert) {
+		if slices.Contains(stack.Triggers, r.Alert) && r.Labels["source"] == "exporter" {
 			want = "etcd_remediator,pager"
 		}
 
 		if got := receivers(t, file, r, "cluster=prod"); got != want {
 			t.Errorf("%v is sent to %s, want %s", r.labels(), got, want)
-		}
-	}
-}
-
-// TestUnknownEtcd checks that a trigger alert goes only to operators if no exporter monitors its etcd
-// cluster. The remediator would either reject the alert or check a different etcd cluster that has the
-// same `cluster` label.
-func TestUnknownEtcd(t *testing.T) {
-	files := map[string]string{"alertmanager.yml": alertmanagerFile, "chart": chartRoutes(t)}
-	triggers := slices.DeleteFunc(alerts(t, "alerts/*.yaml"), func(r rule) bool { return !r.isTrigger() })
-
-	for name, file := range files {
-		for _, r := range triggers {
-			for _, labels := range [][]string{
-				{"source=apiserver"},
-				{"cluster=eks", "source=apiserver"},
-				{"cluster=prod", "etcd_job=cilium/etcd"},
-			} {
-				got := receivers(t, file, r, labels...)
-				onlyOperators := got == "pager" || got == r.Labels["severity"]
-				if !onlyOperators {
-					t.Errorf("%s: %s with the labels %v is sent to %s", name, r.Alert, labels, got)
-				}
-			}
 		}
 	}
 }
@@ -110,6 +87,9 @@ route:
 
 // isTrigger reports whether the alert can trigger a remediation.
 func (r rule) isTrigger() bool {
+	if r.Labels["source"] != "exporter" {
+		return false
+	}
 	if r.Alert == "EtcdQuotaLow" {
 		return r.Labels["severity"] == "critical"
 	}
@@ -169,82 +149,153 @@ func postAlerts(t *testing.T, url string, labelSets ...map[string]string) {
 	must(t, err)
 }
 
-// listInhibited returns the inhibited alerts in the form "SUBJECT ALERTNAME SEVERITY". The subject
-// consists of the cluster, etcd_job, and member labels, joined by slashes.
-func listInhibited(t *testing.T, url string) map[string]bool {
+// inhibitedAlerts returns the labels of the alerts that are inhibited.
+func inhibitedAlerts(t *testing.T, url string) (found []map[string]string) {
 	t.Helper()
 	text, err := request(t, "GET", url+"/api/v2/alerts?inhibited=true&active=false", "")
 	must(t, err)
+
 	var all []apiAlert
 	must(t, json.Unmarshal(text, &all))
-
-	found := map[string]bool{}
 	for _, a := range all {
-		subject := path.Join(a.Labels["cluster"], a.Labels["etcd_job"], a.Labels["member"])
-		found[subject+" "+a.Labels["alertname"]+" "+a.Labels["severity"]] = true
+		found = append(found, a.Labels)
 	}
 	return found
 }
 
-// inhibited sends alerts to a new Alertmanager and returns the inhibited alerts in the format of
-// listInhibited.
-func inhibited(t *testing.T, config string, sent ...map[string]string) map[string]bool {
+// inhibited sends alerts to a new Alertmanager, and returns a function that reports whether it inhibited one.
+func inhibited(t *testing.T, config string, sent ...map[string]string) func(map[string]string) bool {
 	t.Helper()
 	url := startAlertmanager(t, config)
 	postAlerts(t, url, sent...)
 
+	var found []map[string]string
+	isInhibited := func(labels map[string]string) bool {
+		return slices.ContainsFunc(found, func(other map[string]string) bool { return maps.Equal(labels, other) })
+	}
+
 	// The inhibitor processes alerts in order. Once the sentinel takes effect, so have all earlier alerts.
-	const sentinel = " SentinelTarget none"
-	postAlerts(t, url,
-		map[string]string{"alertname": "SentinelSource", "severity": "none"},
-		map[string]string{"alertname": "SentinelTarget", "severity": "none"},
-	)
+	sentinel := map[string]string{"alertname": "SentinelTarget"}
+	postAlerts(t, url, map[string]string{"alertname": "SentinelSource"}, sentinel)
 	await(t, "Alertmanager has processed all alerts", func() error {
-		if !listInhibited(t, url)[sentinel] {
+		if found = inhibitedAlerts(t, url); !isInhibited(sentinel) {
 			return errors.New("the sentinel is not inhibited")
 		}
 		return nil
 	})
 
-	found := listInhibited(t, url)
-	delete(found, sentinel)
-	return found
+	found = inhibitedAlerts(t, url)
+	return isInhibited
 }
 
-// TestInhibition sends every alert for one cluster and a few alerts for other clusters and members.
-// Alertmanager must never inhibit triggers or critical alerts, and inhibition must not cross clusters.
-func TestInhibition(t *testing.T) {
-	token := filepath.Join(t.TempDir(), "token")
-	writeFile(t, token, "token\n")
-	config := strings.NewReplacer(
-		"/etc/alertmanager/etcd_remediator.token", token,
-		"127.0.0.1:10380", "127.0.0.1:1",
-		"127.0.0.1:9099", "127.0.0.1:1",
-	).Replace(readFile(t, alertmanagerFile))
-
-	sent := []map[string]string{
-		{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "other"},
-		{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "prod", "etcd_job": "other"},
-		{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "prod", "member": "other"},
+// labelSet parses labels of the form "NAME=VALUE NAME=VALUE". A later value replaces an earlier one.
+func labelSet(text string) map[string]string {
+	labels := map[string]string{}
+	for pair := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(pair, "=")
+		labels[name] = value
 	}
-	for _, r := range alerts(t, "alerts/*.yaml") {
+	return labels
+}
+
+// inhibitionConfigs returns an Alertmanager configuration for each shipped list of inhibition rules.
+func inhibitionConfigs(t *testing.T) map[string]string {
+	t.Helper()
+	type inhibition struct {
+		Rules any `yaml:"inhibit_rules"`
+	}
+
+	var example inhibition
+	must(t, yaml.Unmarshal([]byte(readFile(t, alertmanagerFile)), &example))
+	var values struct{ Alertmanager struct{ Config inhibition } }
+	must(t, yaml.Unmarshal([]byte(readFile(t, root, "deploy", "helm", "kube-prometheus-stack-values.yaml")), &values))
+
+	configs := map[string]string{}
+	for name, rules := range map[string]inhibition{"hosts": example, "kube-prometheus-stack": values.Alertmanager.Config} {
+		text, err := yaml.Marshal(rules)
+		must(t, err)
+		configs[name] = "route: {receiver: none}\nreceivers: [{name: none}]\n" + string(text)
+	}
+	return configs
+}
+
+// TestInhibition checks that an alert mutes its own warning and its duplicates, and nothing else.
+func TestInhibition(t *testing.T) {
+	const (
+		quota       = "alertname=EtcdQuotaLow source=exporter cluster=a member=m0 severity=warning "
+		directQuota = "alertname=EtcdQuotaLow source=etcd cluster=b namespace=n job=etcd instance=i0 severity=warning "
+		certificate = "alertname=EtcdCertificateExpiring source=exporter cluster=a role=server url=u0 subject=s severity=warning "
+		memberDown  = "alertname=EtcdMemberDown source=exporter cluster=a severity=warning "
+		failing     = "alertname=EtcdRequestsFailing source=apiserver severity=warning "
+		degraded    = "alertname=EtcdMonitoringDegraded source=exporter cluster=a reason=tls severity=warning "
+		critical    = "severity=critical "
+	)
+	wantMuted := map[string]bool{
+		quota + critical:                      false,
+		quota:                                 true,
+		quota + "member=m1":                   false,
+		quota + "cluster=b":                   false,
+		quota + critical + "source=etcd":      true,
+		quota + critical + "source=apiserver": true,
+
+		directQuota + critical + "cluster=c":      false,
+		directQuota + "cluster=c":                 true,
+		directQuota + "cluster=c instance=i1":     false,
+		directQuota + "cluster=c job=other-etcd":  false,
+		directQuota + "cluster=c namespace=other": false,
+		directQuota + critical:                    false, // the exporter has only a warning for this cluster
+
+		certificate + critical:        false,
+		certificate:                   true,
+		certificate + "url=u1":        false,
+		certificate + "role=peer":     false,
+		certificate + "subject=other": false,
+
+		failing + critical:      false,
+		failing:                 true,
+		failing + "source=etcd": false,
+
+		memberDown:                           false,
+		memberDown + "source=etcd":           true,
+		memberDown + "source=etcd cluster=b": false,
+
+		degraded:                                false,
+		degraded + "source=etcd reason=no_data": false,
+	}
+
+	var sent []map[string]string
+	for alert := range wantMuted {
+		sent = append(sent, labelSet(alert))
+	}
+
+	for name, config := range inhibitionConfigs(t) {
+		isInhibited := inhibited(t, config, sent...)
+		for alert, want := range wantMuted {
+			if got := isInhibited(labelSet(alert)); got != want {
+				t.Errorf("%s: %s is muted: %t, want %t", name, alert, got, want)
+			}
+		}
+	}
+}
+
+// TestEssentialAlertsAreNotInhibited fires every alert for one cluster at once. The triggers must still
+// reach the remediator, and the exporter's critical alerts must still page.
+func TestEssentialAlertsAreNotInhibited(t *testing.T) {
+	rules := alerts(t, "alerts/*.yaml")
+	var sent []map[string]string
+	for _, r := range rules {
 		labels := r.labels()
 		labels["cluster"] = "prod"
 		sent = append(sent, labels)
 	}
 
-	got := inhibited(t, config, sent...)
-	for alert := range got {
-		subject, rest, _ := strings.Cut(alert, " ")
-		name, severity, _ := strings.Cut(rest, " ")
-		isEssential := severity == "critical" || rule{Alert: name, Labels: map[string]string{"severity": severity}}.isTrigger()
-		if subject != "prod" || isEssential {
-			t.Errorf("%s is inhibited", alert)
-		}
-	}
-	for _, name := range []string{"EtcdLeaderChanges", "EtcdRequestsSlow"} {
-		if !got["prod "+name+" warning"] {
-			t.Errorf("%s is not inhibited; the inhibited alerts are %v", name, got)
+	for name, config := range inhibitionConfigs(t) {
+		isInhibited := inhibited(t, config, sent...)
+		for i, r := range rules {
+			pages := r.Labels["source"] == "exporter" && r.Labels["severity"] == "critical"
+			if (pages || r.isTrigger()) && isInhibited(sent[i]) {
+				t.Errorf("%s: %v is inhibited", name, sent[i])
+			}
 		}
 	}
 }

@@ -92,7 +92,7 @@ func TestCompose(t *testing.T) {
 
 	await(t, "all targets are up", func() error { return stack.TargetsUp(t.Context(), "http://"+addresses["9090"]) })
 
-	postAlerts(t, "http://"+addresses["9093"], map[string]string{"alertname": "EtcdFragmented", "cluster": "default"})
+	postAlerts(t, "http://"+addresses["9093"], map[string]string{"alertname": "EtcdFragmented", "cluster": "default", "source": "exporter"})
 	await(t, "the remediator accepts the alert", func() error {
 		text, err := request(t, "GET", "http://"+addresses["10380"]+"/metrics", "")
 		if err == nil && !alertAccepted.Match(text) {

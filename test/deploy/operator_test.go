@@ -7,67 +7,21 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
 )
 
-// defaultInhibition holds kube-prometheus-stack's default inhibition rules.
-const defaultInhibition = `
-- {source_matchers: ['severity = critical'], target_matchers: ['severity =~ warning|info'], equal: [namespace, alertname]}
-- {source_matchers: ['severity = warning'], target_matchers: ['severity = info'], equal: [namespace, alertname]}
-- {source_matchers: ['alertname = InfoInhibitor'], target_matchers: ['severity = info'], equal: [namespace]}
-- {target_matchers: ['alertname = InfoInhibitor']}
-`
-
-// TestKubePrometheusStack runs Alertmanager with kube-prometheus-stack's default inhibition rules and with
-// the rules from deploy/helm. Only the latter keep one cluster's alerts from muting another's.
+// TestKubePrometheusStack checks that the values in deploy/helm keep the stack's inhibition of its own alerts.
 func TestKubePrometheusStack(t *testing.T) {
-	text := readFile(t, root, "deploy", "helm", "kube-prometheus-stack-values.yaml")
-	var values struct {
-		Alertmanager struct {
-			Config struct {
-				Rules any `yaml:"inhibit_rules"`
-			} `yaml:"config"`
-		} `yaml:"alertmanager"`
-	}
-	must(t, yaml.Unmarshal([]byte(text), &values))
-	ours, err := yaml.Marshal(values.Alertmanager.Config.Rules)
-	must(t, err)
+	warning := labelSet("alertname=KubeAPIErrorBudgetBurn severity=warning namespace=default")
+	info := labelSet("alertname=CPUThrottlingHigh severity=info namespace=default")
 
-	for _, test := range []struct {
-		name        string
-		rules       string
-		mutesOthers bool // a critical alert mutes warnings for other clusters, jobs, and members
-	}{
-		{name: "defaults", rules: defaultInhibition, mutesOthers: true},
-		{name: "deploy/helm", rules: string(ours), mutesOthers: false},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			config := "route: {receiver: none}\nreceivers: [{name: none}]\ninhibit_rules:\n" + test.rules
-			var posted []map[string]string
-			for _, labels := range []map[string]string{
-				{"alertname": "InfoInhibitor", "severity": "none"},
-				{"alertname": "CPUThrottlingHigh", "severity": "info"},
-				{"alertname": "EtcdQuotaLow", "severity": "critical", "cluster": "a"},
-				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "b"},
-				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "a", "etcd_job": "job"},
-				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "a", "member": "member"},
-				{"alertname": "EtcdMemberDown", "severity": "warning", "cluster": "a"},
-			} {
-				labels["namespace"] = "etcdops"
-				posted = append(posted, labels)
-			}
+	isInhibited := inhibited(t, inhibitionConfigs(t)["kube-prometheus-stack"], warning, info,
+		labelSet("alertname=KubeAPIErrorBudgetBurn severity=critical namespace=default"),
+		labelSet("alertname=InfoInhibitor severity=none namespace=default"))
 
-			muted := inhibited(t, config, posted...)
-			if !muted[" CPUThrottlingHigh info"] || muted["a EtcdMemberDown warning"] {
-				t.Errorf("the wrong alerts are muted: %v", muted)
-			}
-			for _, subject := range []string{"b", "a/job", "a/member"} {
-				if got := muted[subject+" EtcdQuotaLow warning"]; got != test.mutesOthers {
-					t.Errorf("the warning for %s is muted: %t, want %t", subject, got, test.mutesOthers)
-				}
-			}
-		})
+	for _, alert := range []map[string]string{warning, info} {
+		if !isInhibited(alert) {
+			t.Errorf("%v is not inhibited", alert)
+		}
 	}
 }
 

@@ -208,6 +208,24 @@ func TestOperatorLabels(t *testing.T) {
 	}
 }
 
+// TestMemberLabel checks that the job that forwards each node's etcd metrics names the member after the node.
+func TestMemberLabel(t *testing.T) {
+	const nodeName = "__meta_kubernetes_pod_node_name"
+
+	for _, set := range []string{"", "exporter.metricsOnly=true"} {
+		for _, monitor := range decode(t, kubeadm(t, true).helm(t, set).manifests).monitors {
+			if got, want := strings.Contains(formatYAML(t, monitor), nodeName), monitor.Name == "etcdops-etcd"; got != want {
+				t.Errorf("--set %s: %s sets the member label: %t, want %t", set, monitor.Name, got, want)
+			}
+		}
+
+		// Without the nodes' addresses, Prometheus discovers the pods.
+		if notes := (target{}).helm(t, set).notes; strings.Count(notes, "{target_label: member, source_labels: ["+nodeName+"]}") != 1 {
+			t.Errorf("--set %s: want one job that sets the member label:\n%s", set, notes)
+		}
+	}
+}
+
 // TestWebhooks checks that Alertmanager sends the alerts that trigger an action to the remediator on
 // every control plane node.
 func TestWebhooks(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 // useKubePrometheusStack applies the documented kube-prometheus-stack values. Like that chart, it makes
 // Alertmanager group alerts by namespace.
 func (s *setup) useKubePrometheusStack() {
-	words := strings.Fields(s.block("docs/alerting.md", "helm upgrade kube-prometheus-stack"))
+	words := strings.Fields(s.block(alerting, "helm upgrade kube-prometheus-stack"))
 	values := parseYAML(s.t, readRepoFile(s.t, words[len(words)-1]))
 	maps.Copy(s.routing, field[mapping](values, "alertmanager", "config"))
 	field[mapping](s.routing, "route")["group_by"] = []string{"namespace"}
@@ -174,12 +174,14 @@ func (s *setup) addPodMonitor(name string, spec mapping) {
 
 	var targets []mapping
 	for _, workload := range s.objects.selectWorkloads(selector) {
-		for _, address := range s.pods[workload] {
+		for node, address := range s.pods[workload] {
 			labels := mapping{
 				"namespace": "etcdops",
 				"pod":       fmt.Sprint(workload, len(targets)),
 				"container": workload,
 				"endpoint":  endpoint["port"],
+
+				"__meta_kubernetes_pod_node_name": s.world.lab.Member(node).Name(),
 			}
 			targets = append(targets, mapping{"targets": []string{address}, "labels": labels})
 		}

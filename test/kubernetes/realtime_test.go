@@ -6,7 +6,6 @@ package kubernetes
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -30,25 +29,14 @@ func TestSetupsInRealTime(t *testing.T) {
 	s.awaitQuiet(10 * time.Minute)
 	s.fillDatabase()
 	s.sendTrigger()
-
-	must(t, s.world.lab.Member(2).Kill())
-	s.awaitAlert("EtcdMemberDown")
+	s.loseMember()
+	s.awaitFullFromSize()
 
 	// The API server's metrics show neither the quota nor the members, but they show failing writes.
-	s.await("operators have received EtcdErrorBudgetBurn", 0, func(s *setup) error {
-		if received := s.received(); s.apiServerOnly && len(received["EtcdErrorBudgetBurn"]) != 1 {
-			return fmt.Errorf("received %v", received)
-		}
-		return nil
-	})
-	for _, st := range s.setups {
-		if alerts := st.received()["EtcdMemberDown"]; len(alerts) > 1 {
-			t.Errorf("%s: losing one member caused several alerts: %v", st.name, alerts)
-		}
-	}
+	s.awaitAlert("EtcdRequestsFailing", func(s *setup) bool { return s.apiServerOnly })
 
 	must(t, s.world.lab.Member(1).Kill())
-	s.awaitAlert("EtcdQuorumLost")
+	s.awaitAlert("EtcdQuorumLost", (*setup).seesMembers)
 	s.await("slower sources have had time to send duplicates", 6*time.Minute, (*setup).checkRules)
 	s.checkNotifications()
 }
@@ -71,20 +59,20 @@ func (a *apiServer) scenarios() []scenario {
 	return []scenario{
 		{name: "API server only", apiServerOnly: true, steps: func(s *setup) {
 			s.useKubePrometheusStack()
-			s.install(s.block("README.md", "exporter.enabled=false"))
+			s.install(s.block(alerting, "alerts.sources={apiserver}"))
 			scrape(s)
 		}},
 		{name: "API server and unreachable kube-etcd", apiServerOnly: true, downTargets: 3, steps: func(s *setup) {
 			s.useKubePrometheusStack()
 			s.addKubeEtcdJob(s.freeAddress(), s.freeAddress(), s.freeAddress())
-			s.install(s.block("README.md", "exporter.enabled=false"))
+			s.install(s.block(alerting, "alerts.sources={apiserver}"))
 			scrape(s)
 		}},
 		{name: "API server and no certificate", downTargets: 3, steps: func(s *setup) {
 			withoutCertificate(s)
 			scrape(s)
 		}},
-		{name: "all three sources", steps: func(s *setup) {
+		{name: "API server, kube-etcd and chart", steps: func(s *setup) {
 			chartFromReadme(s)
 			scrape(s)
 		}},

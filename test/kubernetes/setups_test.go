@@ -13,6 +13,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -28,10 +29,12 @@ type scenario struct {
 	remediator    bool // the setup includes a remediator
 	unknownEtcd   bool // the exporter and the remediator belong to a different, single-member etcd
 	apiServerOnly bool // Prometheus has no metrics from the members
+	sizeOnly      bool // Prometheus has the size of the database, but does not see rejected writes
 	downTargets   int  // number of targets that never respond
 }
 
 const (
+	alerting      = "docs/alerting.md"
 	guide         = "docs/install-kubernetes.md"
 	composeConfig = "deploy/compose/etcdops/etcdops.yml"
 	packageConfig = "deploy/systemd/etcd_exporter.yml"
@@ -43,13 +46,18 @@ var scenarios = []scenario{
 		s.startHostPrograms(s.world.lab, composeConfig)
 	}},
 	{name: "hosts without remediator", steps: func(s *setup) {
-		s.loadHostConfig(s.block("docs/alerting.md", "rm alerts/"))
+		s.loadHostConfig(s.block(alerting, "remediator: begin"))
 		s.startHostPrograms(s.world.lab, packageConfig)
 	}},
 	{name: "hosts without exporter", steps: func(s *setup) {
-		s.loadHostConfig(s.block("docs/alerting.md", "rm alerts/"))
+		s.loadHostConfig(s.block(alerting, "remediator: begin") + s.block(alerting, "etcdops-exporter.yaml"))
 		delete(s.jobs, "etcd_exporter")
 		delete(s.jobs, "etcd_cluster")
+		s.jobs["etcd"] = s.directJob()
+	}},
+	{name: "exporter and direct scrape", remediator: true, steps: func(s *setup) {
+		s.loadHostConfig("")
+		s.startHostPrograms(s.world.lab, composeConfig)
 		s.jobs["etcd"] = s.directJob()
 	}},
 	{name: "no service discovery", remediator: true, steps: func(s *setup) {
@@ -57,7 +65,7 @@ var scenarios = []scenario{
 		s.startHostPrograms(s.world.lab, composeConfig)
 		delete(s.jobs, "etcd_cluster")
 		s.jobs["etcd"] = s.directJob()
-		s.addJobs(parseYAML(s.t, s.block("docs/alerting.md", "job_name: etcd_exporter")))
+		s.jobs["etcd_exporter"] = parseYAML(s.t, "static_configs: [{targets: ['127.0.0.1:10379'], labels: {cluster: default}}]")
 	}},
 	{name: "second etcd with the same cluster label", remediator: true, unknownEtcd: true, steps: func(s *setup) {
 		known, err := lab.Start(s.t.Context(), lab.Options{Members: 1})
@@ -66,12 +74,12 @@ var scenarios = []scenario{
 
 		s.loadHostConfig("")
 		s.startHostPrograms(known, composeConfig)
-		s.jobs["storage"] = s.directJob()
+		s.jobs["storage-etcd"] = s.directJob()
 	}},
 	{name: "kube-etcd", steps: func(s *setup) {
 		s.useKubePrometheusStack()
 		s.addKubeEtcdJob(s.metrics...)
-		s.install(s.block("docs/alerting.md", "kubectl apply"))
+		s.install(s.block(alerting, "alerts.sources={etcd}"))
 	}},
 	{name: "kube-etcd and chart", steps: chartFromReadme},
 	{name: "without a certificate", downTargets: 3, steps: withoutCertificate},
@@ -84,14 +92,38 @@ var scenarios = []scenario{
 	}},
 	{name: "chart without the operator", remediator: true, steps: func(s *setup) {
 		s.installWithoutOperator("remediator.enabled=true")
+		s.addInhibitRules()
 	}},
 	{name: "plain manifests", steps: func(s *setup) {
 		s.install("kubectl create namespace etcdops")
 		s.install(s.block(guide, "deploy/kubernetes/exporter.yaml"))
+		s.addInhibitRules()
 	}},
 	{name: "fleet", steps: func(s *setup) {
 		s.install("kubectl create namespace etcdops")
 		s.apply(examples(s.t)["fleet-values.yaml"])
+		s.addInhibitRules()
+	}},
+	{name: "k3s with the exporter", steps: func(s *setup) {
+		s.useKubePrometheusStack()
+		s.addK3sJob(keepsLostTarget)
+		s.install("kubectl create namespace etcdops")
+		s.apply(examples(s.t)["fleet-values.yaml"])
+	}},
+	{name: "k3s", steps: func(s *setup) {
+		s.useKubePrometheusStack()
+		s.addK3sJob(keepsLostTarget)
+		s.install(s.block(alerting, `job="apiserver"`))
+	}},
+	{name: "k3s that removes a lost server's target", steps: func(s *setup) {
+		s.useKubePrometheusStack()
+		s.addK3sJob(removesLostTarget)
+		s.install(s.block(alerting, `job="apiserver"`))
+	}},
+	{name: "AKS", sizeOnly: true, steps: func(s *setup) {
+		s.addAKSJob()
+		s.install(strings.Replace(s.block(alerting, "etcdQuotaBytes"), "8589934592", strconv.Itoa(siteQuota), 1))
+		s.addInhibitRules()
 	}},
 }
 
@@ -109,7 +141,7 @@ func withoutCertificate(s *setup) {
 }
 
 // TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds the setups
-// that need an API server and the faults that take minutes.
+// that need an API server, and the loss of quorum.
 func TestSetups(t *testing.T) {
 	// All setups scrape the same members, which could not keep up on a busy host if the timers ran more
 	// than three times as fast.
@@ -124,6 +156,8 @@ func TestSetups(t *testing.T) {
 	s.awaitQuiet(time.Minute)
 	s.fillDatabase()
 	s.sendTrigger()
+	s.loseMember()
+	s.awaitFullFromSize()
 	s.checkNotifications()
 }
 
@@ -201,16 +235,10 @@ func (s *site) await(what string, hold time.Duration, check func(*setup) error) 
 // duration hold. Some alerts are pending at startup, until their data has been scraped.
 func (s *site) awaitQuiet(hold time.Duration) {
 	s.await("all targets are scraped", 0, func(s *setup) error {
-		databases := len(s.metrics)
-		if s.unknownEtcd {
-			databases++
-		} else if s.apiServerOnly {
-			databases = 1
-		}
-
+		const noData = "absent(etcd_mvcc_db_total_size_in_bytes or apiserver_storage_size_bytes)"
 		return errors.Join(
 			s.prometheus.checkSeriesCount(s.t, "max_over_time(up[1h]) == 0", s.downTargets),
-			s.prometheus.checkSeriesCount(s.t, "cluster_member:etcdops_quota:used", databases),
+			s.prometheus.checkSeriesCount(s.t, noData, 0),
 		)
 	})
 
@@ -226,15 +254,17 @@ func (s *site) awaitQuiet(hold time.Duration) {
 	}
 }
 
-// awaitAlert waits until operators have received the named alert in every setup that scrapes the members.
-func (s *site) awaitAlert(name string) {
+// awaitAlert waits until operators have received the named alert in every setup that can detect the fault.
+func (s *site) awaitAlert(name string, detects func(*setup) bool) {
 	s.await("operators have received "+name, 0, func(s *setup) error {
-		if received := s.received(); received[name] == nil && !s.apiServerOnly {
+		if received := s.received(); received[name] == nil && detects(s) {
 			return fmt.Errorf("received %v", received)
 		}
 		return nil
 	})
 }
+
+func (s *setup) seesMembers() bool { return !s.apiServerOnly }
 
 // fillDatabase raises the NOSPACE alarm and waits until operators have received the alert.
 func (s *site) fillDatabase() {
@@ -244,7 +274,33 @@ func (s *site) fillDatabase() {
 	client, err := s.world.lab.Client()
 	must(s.t, err)
 	go repeat(s.t.Context(), s.scaled(5*time.Second), func() { _, _ = client.Put(s.t.Context(), "key", "value") })
-	s.awaitAlert("EtcdAlarmNoSpace")
+	s.awaitAlert("EtcdAlarmNoSpace", func(s *setup) bool { return s.seesMembers() && !s.sizeOnly })
+}
+
+// awaitFullFromSize waits for the setups that see only the size of the full database. etcd may raise the
+// alarm just below the quota, and those setups then report EtcdQuotaLow instead.
+func (s *site) awaitFullFromSize() {
+	s.await("operators have been told that the database is full", 0, func(s *setup) error {
+		if received := s.received(); s.sizeOnly && received["EtcdAlarmNoSpace"] == nil && received["EtcdQuotaLow"] == nil {
+			return fmt.Errorf("received %v", received)
+		}
+		return nil
+	})
+}
+
+// loseMember kills one of the three members. Operators must get one EtcdMemberDown and no EtcdQuorumLost.
+func (s *site) loseMember() {
+	must(s.t, s.world.lab.Member(lostMember).Kill())
+	s.memberIsLost.Store(true)
+
+	s.awaitAlert("EtcdMemberDown", (*setup).seesMembers)
+	s.await("slower sources have had time to send duplicates", 2*time.Minute, (*setup).checkRules)
+
+	for _, st := range s.setups {
+		if received := st.received(); len(received["EtcdMemberDown"]) > 1 || received["EtcdQuorumLost"] != nil {
+			s.t.Errorf("%s: after losing one member, operators have received %v", st.name, received)
+		}
+	}
 }
 
 // sendTrigger checks the routes to the remediators while the database is full. A real trigger takes
@@ -253,7 +309,7 @@ func (s *site) sendTrigger() {
 	const trigger = "EtcdCompactionStalled"
 
 	for _, st := range s.setups {
-		if st.apiServerOnly {
+		if !st.remediator {
 			continue
 		}
 
@@ -268,7 +324,7 @@ func (s *site) sendTrigger() {
 			s.t.Fatalf("%s: Alertmanager returned status %d: %s", st.name, status, text)
 		}
 	}
-	s.awaitAlert(trigger)
+	s.awaitAlert(trigger, func(s *setup) bool { return s.remediator })
 
 	s.await("the compaction is due on every remediator", 0, func(s *setup) error {
 		if !s.remediator || s.unknownEtcd {
@@ -306,39 +362,49 @@ func (s *site) checkNotifications() {
 	}
 }
 
-// checkNoDuplicates fails the test if operators received an alert twice. Duplicates from two metric
-// sources would name the cluster or its members differently, so inconsistent names also fail the test.
+// checkNoDuplicates fails the test if operators received an alert twice, or one that is not about the
+// faults. Duplicates from two sources would name the cluster or its members differently, so alerts from
+// several sources also fail the test.
 func (s *setup) checkNoDuplicates(t *testing.T) {
 	t.Helper()
 	received := s.received()
 	t.Log(s.name+": operators have received", slices.Sorted(maps.Keys(received)))
 
-	for _, name := range []string{"EtcdExporterDown", "EtcdRemediatorUnreachable"} {
-		if received[name] != nil {
-			t.Errorf("operators have received %v", received[name])
-		}
-	}
-	if alerts := received["EtcdQuorumLost"]; len(alerts) > 1 {
-		t.Errorf("losing quorum once caused several alerts: %v", alerts)
+	// A remediator in dry-run mode reports that it does not end the outage.
+	expected := []string{"EtcdAlarmNoSpace", "EtcdCompactionStalled", "EtcdMemberDown", "EtcdQuorumLost", "EtcdRemediationBlocked"}
+	switch {
+	case s.apiServerOnly:
+		expected = []string{"EtcdRequestsFailing"}
+	case s.sizeOnly && received["EtcdAlarmNoSpace"] == nil:
+		expected = append(expected, "EtcdQuotaLow")
 	}
 
 	seen := map[string]bool{}
-	clusters := map[string]bool{}
-	byAddress := map[bool]bool{} // has both keys if some alerts name members by address and others by name
-	for _, labels := range slices.Concat(slices.Collect(maps.Values(received))...) {
-		if seen[fmt.Sprint(labels)] {
-			t.Errorf("%v came through two routes", labels)
+	sources := map[string]bool{}
+	for name, alerts := range received {
+		if !slices.Contains(expected, name) {
+			t.Errorf("operators have received %v", alerts)
 		}
-		seen[fmt.Sprint(labels)] = true
 
-		clusters[labels["cluster"]+" "+labels["etcd_job"]] = true
-		if member := labels["member"]; member != "" {
-			byAddress[strings.Contains(member, ":")] = true
+		isAboutCluster := slices.Contains([]string{"EtcdAlarmNoSpace", "EtcdQuorumLost", "EtcdRequestsFailing"}, name)
+		if isAboutCluster && len(alerts) > 1 {
+			t.Errorf("one fault caused several alerts: %v", alerts)
+		}
+
+		for _, labels := range alerts {
+			if seen[fmt.Sprint(labels)] {
+				t.Errorf("%v came through two routes", labels)
+			}
+			seen[fmt.Sprint(labels)] = true
+
+			if labels["source"] != "remediator" {
+				sources[fmt.Sprint(labels["source"], " ", labels["cluster"], " ", labels["job"])] = true
+			}
 		}
 	}
 
-	if len(clusters) > 1 || len(byAddress) > 1 {
-		t.Errorf("the cluster or its members have two names: %v", received)
+	if len(sources) > 1 {
+		t.Errorf("several sources have notified operators: %v", received)
 	}
 }
 

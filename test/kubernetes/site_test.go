@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,13 +32,20 @@ type site struct {
 	used    map[string]bool // documentation blocks that have been tested, by text
 	ignored []string        // names of alerts to ignore
 	setups  []*setup
+
+	memberIsLost atomic.Bool
 }
+
+const (
+	siteQuota  = 16 << 20
+	lostMember = 2 // the first member to be killed
+)
 
 func newSite(t *testing.T, scale int) *site {
 	t.Helper()
 	s := &site{t: t, scale: scale, used: map[string]bool{}}
 
-	options := lab.Options{QuotaBytes: 16 << 20, Member: map[int]lab.MemberOptions{}}
+	options := lab.Options{QuotaBytes: siteQuota, Member: map[int]lab.MemberOptions{}}
 	for i := range 3 {
 		s.metrics = append(s.metrics, s.freeAddress())
 		options.Member[i] = lab.MemberOptions{Args: []string{"--listen-metrics-urls=http://" + s.metrics[i]}}
@@ -231,6 +239,11 @@ func (s *setup) addRoutes(part mapping) {
 	route["routes"] = slices.Concat(field[[]any](route, "routes"), field[[]any](part, "route", "routes"))
 }
 
+// addInhibitRules adds the inhibition rules from the example configuration.
+func (s *setup) addInhibitRules() {
+	s.routing["inhibit_rules"] = parseYAML(s.t, readRepoFile(s.t, "deploy/alertmanager.yml"))["inhibit_rules"]
+}
+
 // addJobs adds the jobs from a partial Prometheus configuration, replacing jobs with the same name.
 func (s *setup) addJobs(part mapping) {
 	for _, job := range field[[]any](part, "scrape_configs") {
@@ -286,6 +299,6 @@ func (s *setup) directJob() mapping {
 
 	job := hostJob(s.t, "etcd")
 	delete(job, "http_sd_configs")
-	maps.Copy(job, parseYAML(s.t, s.block("docs/alerting.md", "10.0.0.1:2381")))
+	maps.Copy(job, parseYAML(s.t, s.block(alerting, "10.0.0.1:2381")))
 	return job
 }

@@ -13,9 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/chart"
+	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
 	"helm.sh/helm/v3/pkg/strvals"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
@@ -28,38 +27,26 @@ type ruleGroup struct {
 	Rules    []map[string]any
 }
 
-// chartRules renders the chart's rule groups in the "monitoring" namespace, with the remediator
-// enabled. It applies set as Helm applies --set, and thresholds as Helm applies a values file.
-func chartRules(t *testing.T, set string, thresholds map[string]any) (groups []ruleGroup, err error) {
+// chartRules renders the chart's rule groups. It applies set as Helm applies --set, and alerts as Helm
+// applies the `alerts` section of a values file.
+func chartRules(t *testing.T, set string, alerts mapping) ([]ruleGroup, error) {
 	t.Helper()
+	values := mapping{}
+	if alerts != nil {
+		values["alerts"] = alerts
+	}
+	must(t, strvals.ParseInto(set, values))
 
-	file := func(name string) *chart.File {
-		return &chart.File{Name: name, Data: read(t, filepath.Join(chartDir, name))}
-	}
-	rules := &chart.Chart{
-		Metadata: &chart.Metadata{Name: "rules"},
-		Files:    []*chart.File{file("files/rules.yaml"), file("files/thresholds.yaml")},
-		Templates: []*chart.File{
-			file("templates/_rules.tpl"),
-			{Name: "templates/groups", Data: []byte(`{{ include "etcdops.ruleGroups" . }}`)},
-		},
-	}
-
-	given := map[string]any{"remediator": map[string]any{"enabled": true}}
-	if thresholds != nil {
-		given["alerts"] = map[string]any{"thresholds": thresholds}
-	}
-	must(t, strvals.ParseInto(set, given))
-	complete, err := chartutil.ToRenderValues(rules, given, chartutil.ReleaseOptions{Namespace: "monitoring"}, nil)
+	loaded, err := loader.Load(chartDir)
 	must(t, err)
-
-	files, err := engine.Render(rules, complete)
+	rendered, err := kubeadm(t, false).render(loaded, values)
 	if err != nil {
 		return nil, err
 	}
-	must(t, yaml.Unmarshal([]byte(files["rules/templates/groups"]), &groups))
 
-	return groups, nil
+	var file struct{ Groups []ruleGroup }
+	must(t, yaml.Unmarshal([]byte(decode(t, rendered.manifests).configs["etcdops-monitoring"].Data["rules.yml"]), &file))
+	return file.Groups, nil
 }
 
 // mixinRules renders the mixin's rule groups with the given settings.
@@ -68,7 +55,7 @@ func mixinRules(t *testing.T, config map[string]any) (groups []ruleGroup) {
 
 	settings, err := json.Marshal(config)
 	must(t, err)
-	const template = "((import 'mixin/mixin.libsonnet') { _config+:: { namespace: 'monitoring' } + %s })" +
+	const template = "((import 'mixin/mixin.libsonnet') { _config+:: { namespace: 'etcdops' } + %s })" +
 		".prometheusAlerts.groups"
 	program := fmt.Sprintf(template, settings)
 
@@ -101,33 +88,81 @@ func expectSameRules(t *testing.T, got, want []ruleGroup) {
 	}
 }
 
-// shippedRules returns the rule groups in alerts/, with the namespace label that the chart adds.
-func shippedRules(t *testing.T) (groups []ruleGroup) {
+// shippedRules returns the rule groups of some sources in alerts/, as the chart installs them with its
+// pods: with its namespace as a label, and with a selector for its own etcd job.
+func shippedRules(t *testing.T, sources ...string) (groups []ruleGroup) {
 	t.Helper()
 
-	files, err := filepath.Glob(filepath.Join(root, "alerts", "*.yaml"))
-	must(t, err)
-	for _, name := range files {
+	for _, source := range sources {
 		var file struct{ Groups []ruleGroup }
-		must(t, yaml.Unmarshal(read(t, name), &file))
-		groups = append(groups, file.Groups...)
-	}
+		must(t, yaml.Unmarshal([]byte(readRepoFile(t, "alerts/etcdops-"+source+".yaml")), &file))
 
-	for _, group := range groups {
-		for _, rule := range group.Rules {
-			if rule["alert"] != nil {
-				rule["labels"].(map[string]any)["namespace"] = "monitoring"
+		for _, group := range file.Groups {
+			for _, rule := range group.Rules {
+				rule["expr"] = strings.ReplaceAll(field[string](rule, "expr"), `job=~".*etcd"`, `job="etcd"`)
+				if source != "etcd" {
+					field[mapping](rule, "labels")["namespace"] = "etcdops"
+				}
 			}
 		}
+		groups = append(groups, file.Groups...)
 	}
 
 	return groups
 }
 
+// TestChartRulesByDefault checks that the chart alerts on the metrics that its pods provide.
 func TestChartRulesByDefault(t *testing.T) {
-	got, err := chartRules(t, "", nil)
-	must(t, err)
-	expectSameRules(t, got, shippedRules(t))
+	for set, sources := range map[string][]string{
+		"":                          {"exporter", "etcd"},
+		"remediator.enabled=true":   {"exporter", "etcd", "remediation"},
+		"exporter.metricsOnly=true": {"etcd"},
+
+		"exporter.enabled=false,fleet.enabled=true": {"exporter", "etcd"},
+	} {
+		got, err := chartRules(t, set, nil)
+		must(t, err)
+		expectSameRules(t, got, shippedRules(t, sources...))
+	}
+}
+
+// TestChartRulesWithSettings checks that each value has the same effect as its setting in the mixin.
+func TestChartRulesWithSettings(t *testing.T) {
+	const withoutPods = "exporter.enabled=false,"
+	for set, settings := range map[string]mapping{
+		withoutPods + "alerts.sources={apiserver}": {"sources": []string{"apiserver"}},
+		withoutPods + "alerts.sources={etcd},alerts.etcdQuotaBytes=8589934592": {
+			"sources":        []string{"etcd"},
+			"etcdQuotaBytes": int64(8 << 30),
+		},
+		`alerts.sources={exporter,etcd,apiserver},alerts.selectors.exporter=env="a",` +
+			`alerts.selectors.etcd=job=~"a|b"\, env!="b",alerts.selectors.apiserver=job="c"`: {
+			"sources":           []string{"exporter", "etcd", "apiserver"},
+			"exporterSelector":  `env="a"`,
+			"etcdSelector":      `job=~"a|b", env!="b"`,
+			"apiserverSelector": `job="c"`,
+		},
+		"alerts.labels.team=db,alerts.labels.tier=1,alerts.clusterLabels={cluster,region}": {
+			"etcdSelector":  `job="etcd"`,
+			"alertLabels":   mapping{"team": "db", "tier": "1"},
+			"clusterLabels": []string{"cluster", "region"},
+		},
+	} {
+		got, err := chartRules(t, set, nil)
+		must(t, err)
+		expectSameRules(t, got, mixinRules(t, settings))
+	}
+}
+
+// TestChartDashboardsFollowSelector checks that the dashboards show the members that the alerts select.
+func TestChartDashboardsFollowSelector(t *testing.T) {
+	o := decode(t, kubeadm(t, true).helm(t, `alerts.selectors.etcd=job="k3s"`).manifests)
+	dashboard := parseYAML(t, o.configs["etcdops-details-dashboard"].Data["etcdops-details.json"])
+
+	queries := fmt.Sprint(findAll(dashboard, "expr"))
+	if !strings.Contains(queries, `job="k3s"`) || strings.Contains(queries, `job=~".*etcd"`) {
+		t.Error("the dashboard does not use alerts.selectors.etcd")
+	}
 }
 
 func TestChartRulesWithEveryThreshold(t *testing.T) {
@@ -156,48 +191,29 @@ func TestChartRulesWithEveryThreshold(t *testing.T) {
 		flags = append(flags, fmt.Sprintf("alerts.thresholds.%s=%v", name, changed[name]))
 	}
 
-	want := mixinRules(t, changed)
+	sources := []string{"exporter", "etcd", "apiserver", "remediation"}
+	settings := mapping{"sources": sources, "etcdSelector": `job="etcd"`}
+	maps.Copy(settings, changed)
+	want := mixinRules(t, settings)
 
-	fromFile, err := chartRules(t, "", changed)
+	const allSources = "remediator.enabled=true,alerts.sources={exporter,etcd,apiserver}"
+	fromFile, err := chartRules(t, allSources, mapping{"thresholds": changed})
 	must(t, err)
 	expectSameRules(t, fromFile, want)
 
-	fromFlags, err := chartRules(t, strings.Join(flags, ","), nil)
+	fromFlags, err := chartRules(t, allSources+","+strings.Join(flags, ","), nil)
 	must(t, err)
 	expectSameRules(t, fromFlags, want)
 }
 
-// TestChartRulesWithLabels sets extra alert labels and routing labels. It also checks that
-// floodKeysSteady is derived from floodKeys.
-func TestChartRulesWithLabels(t *testing.T) {
-	const set = "alerts.thresholds.floodKeys=300000," +
-		"alerts.labels.team=db,alerts.labels.tier=1,alerts.routingLabels={owner,region}"
-	got, err := chartRules(t, set, nil)
-	must(t, err)
-
-	expectSameRules(t, got, mixinRules(t, map[string]any{
-		"floodKeys":     300000,
-		"alertLabels":   map[string]string{"team": "db", "tier": "1"},
-		"routingLabels": []string{"owner", "region"},
-	}))
-}
-
 func TestChartRulesDisabled(t *testing.T) {
-	disabled := []string{
-		"EtcdQuotaLow",
-		"EtcdMemberDown",
-		"EtcdMemberNotJoined",
-		"EtcdPeerUnreachable",
-		"EtcdLeaderChanges",
-		"EtcdClockSkew",
-		"EtcdCertificateExpiring",
-	}
-	got, err := chartRules(t, "remediator.enabled=false,alerts.disabled={"+strings.Join(disabled, ",")+"}", nil)
+	disabled := []string{"EtcdQuotaLow", "EtcdExporterDown", "EtcdMonitoringDegraded"}
+	got, err := chartRules(t, "alerts.disabled={"+strings.Join(disabled, ",")+"}", nil)
 	must(t, err)
 
-	// Disabling these alerts empties the membership group, so the chart must omit that group.
-	want := slices.DeleteFunc(shippedRules(t), func(g ruleGroup) bool {
-		return g.Name == "etcdops-membership" || g.Name == "etcdops-remediation"
+	// Disabling these alerts empties one group, which the chart must omit.
+	want := slices.DeleteFunc(shippedRules(t, "exporter", "etcd"), func(g ruleGroup) bool {
+		return g.Name == "etcdops-exporter-monitoring"
 	})
 	for i := range want {
 		want[i].Rules = slices.DeleteFunc(want[i].Rules, func(rule map[string]any) bool {
@@ -220,7 +236,12 @@ func TestChartRulesRejectInvalidValues(t *testing.T) {
 		"alerts.disabled={Fragmented}":              "there is no alert Fragmented; the alerts are EtcdAlarmNoSpace, ",
 		"alerts.disabled=EtcdFragmented":            "use --set 'alerts.disabled={EtcdFragmented}'",
 		"alerts.labels.severity=page":               "the severity label is set by the rules",
-		"alerts.routingLabels={my-team}":            `"my-team" is not a valid label name`,
+		"alerts.clusterLabels={cluster,my-team}":    `"my-team" is not a valid label name`,
+		"alerts.clusterLabels={team}":               "must include cluster",
+		"alerts.sources={native}":                   "there is no source native",
+		"alerts.sources=etcd":                       "use --set 'alerts.sources={etcd}'",
+		"alerts.selectors.etcd=job=apiserver":       `expected label matchers without braces, such as job="etcd"`,
+		"exporter.enabled=false":                    "--set 'alerts.sources={apiserver}'",
 	} {
 		_, err := chartRules(t, set, nil)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
