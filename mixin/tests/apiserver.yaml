@@ -1,53 +1,52 @@
-# Clusters that are visible only through the API server.
-rule_files:
-  - ../../alerts/etcdops-sources.yaml
-  - ../../alerts/etcdops-history.yaml
-  - ../../alerts/etcdops-space.yaml
+# Rules on the API server's metrics.
+# Each cluster is one case, and each test lists every alert that fires at any time.
+rule_files: [../../alerts/etcdops-apiserver.yaml]
 evaluation_interval: 1m
-group_eval_order: [etcdops-sources, etcdops-history, etcdops-space]
 
 tests:
-  - name: quota and floods, from the API server
-    interval: 5m
+  - name: quota and floods
+    interval: 1m
     input_series:
-      - {series: 'apiserver_storage_size_bytes{job="apiserver",cluster="prod",instance="a",storage_cluster_id="etcd-0"}', values: '8053063680x400'}
-      - {series: 'apiserver_storage_objects{job="apiserver",cluster="prod",instance="a",resource="policyreports.wgpolicyk8s.io"}', values: '2000x60 2000+4000x30'}
-      - {series: 'apiserver_resource_objects{job="apiserver",cluster="prod",instance="a",group="wgpolicyk8s.io",resource="policyreports"}', values: '2000x60 2000+4000x30'}
-      - {series: 'apiserver_storage_objects{job="apiserver",cluster="prod",instance="a",resource="pods"}', values: '5000x400'}
-      - {series: 'apiserver_resource_objects{job="apiserver",cluster="new",instance="a",group="",resource="events"}', values: '120000x400'}
-      - {series: 'apiserver_storage_size_bytes{job="apiserver",cluster="new",instance="a",storage_cluster_id="etcd-0"}', values: '1073741824x400'}
-    alert_rule_test:
-      - eval_time: 370m
-        alertname: EtcdQuotaLow
-        exp_alerts:
-          - exp_labels: {severity: 'critical', cluster: 'prod', source: 'apiserver'}
-            exp_annotations:
-              summary: The etcd database is filling up.
-              description: 'The database of cluster prod is using 93.75% of its assumed quota. Usage is above 90% or is expected to reach the quota within 4 hours.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
-          - exp_labels: {severity: 'warning', cluster: 'prod', source: 'apiserver'}
-            exp_annotations:
-              summary: The etcd database is filling up.
-              description: 'The database of cluster prod is using 93.75% of its assumed quota. Usage is above 75% or is expected to reach the quota within 24 hours.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
-      - eval_time: 300m
-        alertname: EtcdKeysFlood
-        exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'new', group: 'events', source: 'apiserver'}
-            exp_annotations:
-              summary: The etcd key count is unusually high.
-              description: 'Cluster new has 120k keys in the events group, far more than expected.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
-      - eval_time: 370m
-        alertname: EtcdKeysFlood
-        exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', group: 'policyreports.wgpolicyk8s.io', source: 'apiserver'}
-            exp_annotations:
-              summary: The etcd key count is unusually high.
-              description: 'Cluster prod has 54k keys in the policyreports.wgpolicyk8s.io group, far more than expected.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
-          - exp_labels: {severity: 'warning', cluster: 'new', group: 'events', source: 'apiserver'}
-            exp_annotations:
-              summary: The etcd key count is unusually high.
-              description: 'Cluster new has 120k keys in the events group, far more than expected.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
+      - {series: 'apiserver_storage_size_bytes{cluster="nearly-full",job="apiserver"}', values: '8e9x32'}
+      - {series: 'apiserver_storage_size_bytes{cluster="filling",job="apiserver"}', values: '3e9+1e8x32'}
+      - {series: 'apiserver_storage_size_bytes{cluster="half-full",job="apiserver"}', values: '4e9x32'}
+      - {series: 'apiserver_storage_objects{cluster="old-and-new-metric",job="apiserver",resource="reports.a.io"}', values: '200000x32'}
+      - {series: 'apiserver_resource_objects{cluster="old-and-new-metric",job="apiserver",group="a.io",resource="reports"}', values: '200000x32'}
+      - {series: 'apiserver_resource_objects{cluster="old-and-new-metric",job="apiserver",group="b.io",resource="reports"}', values: '3x32'}
+      - {series: 'apiserver_storage_objects{cluster="old-metric",job="apiserver",resource="events"}', values: '200000x32'}
+      - {series: 'apiserver_storage_objects{cluster="old-metric",job="apiserver",resource="pods"}', values: '5000x32'}
+      - {series: 'apiserver_resource_objects{cluster="many-pods",job="apiserver",resource="events"}', values: '400000x32'}
+      - {series: 'apiserver_resource_objects{cluster="many-pods",job="apiserver",resource="pods"}', values: '150000x32'}
+    promql_expr_test:
+      - expr: count by (alertname, cluster, severity) (last_over_time(ALERTS{alertname=~"Etcd.*",alertstate="firing"}[2d]))
+        eval_time: 32m
+        exp_samples:
+          - {labels: '{cluster="nearly-full",alertname="EtcdQuotaLow",severity="critical"}', value: 1}
+          - {labels: '{cluster="nearly-full",alertname="EtcdQuotaLow",severity="warning"}', value: 1}
+          - {labels: '{cluster="filling",alertname="EtcdQuotaLow",severity="critical"}', value: 1}
+          - {labels: '{cluster="old-and-new-metric",alertname="EtcdKeysFlood",severity="warning"}', value: 1}
+          - {labels: '{cluster="old-metric",alertname="EtcdKeysFlood",severity="warning"}', value: 1}
+
+  - name: requests
+    interval: 1m
+    input_series:
+      - {series: 'etcd_request_errors_total{cluster="outage",job="apiserver"}', values: '0+1000x17'}
+      - {series: 'etcd_requests_total{cluster="outage",job="apiserver"}', values: '0+1000x17'}
+      - {series: 'etcd_request_errors_total{cluster="many-errors",job="apiserver"}', values: '0+50x17'}
+      - {series: 'etcd_requests_total{cluster="many-errors",job="apiserver"}', values: '0+1000x17'}
+      - {series: 'etcd_request_errors_total{cluster="few-errors",job="apiserver"}', values: '0+1x17'}
+      - {series: 'etcd_requests_total{cluster="few-errors",job="apiserver"}', values: '0+1000x17'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="slow",job="apiserver",operation="get"}', values: '0+80x17'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="slow",job="apiserver",operation="get"}', values: '0+100x17'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="fast",job="apiserver",operation="get"}', values: '0+1x17'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="fast",job="apiserver",operation="get"}', values: '0+100x17'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="slow-lists",job="apiserver",operation="list"}', values: '0+80x17'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="slow-lists",job="apiserver",operation="list"}', values: '0+100x17'}
+    promql_expr_test:
+      - expr: count by (alertname, cluster, severity) (last_over_time(ALERTS{alertname=~"EtcdRequests.*",alertstate="firing"}[2d]))
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{cluster="outage",alertname="EtcdRequestsFailing",severity="critical"}', value: 1}
+          - {labels: '{cluster="outage",alertname="EtcdRequestsFailing",severity="warning"}', value: 1}
+          - {labels: '{cluster="many-errors",alertname="EtcdRequestsFailing",severity="warning"}', value: 1}
+          - {labels: '{cluster="slow",alertname="EtcdRequestsSlow",severity="warning"}', value: 1}
