@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rules uses promtool to test the shipped rule files against combinations of sources and labels.
-// Each case lists every alert that fires, so both duplicate and missing alerts fail the test.
+// Package rules evaluates the shipped rule files with promtool on simulated scrapes of whole setups. Each
+// case lists every alert that fires and when, so duplicates, gaps, and missing alerts all fail the test.
+// The cases for single rules are in mixin/tests.
 package rules
 
 import (
-	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/etcdops/etcdops/test/internal/need"
 	"github.com/etcdops/etcdops/tools/lab/stack"
@@ -21,224 +24,182 @@ import (
 
 const root = "../.."
 
-// series maps each series to its values in promtool's notation, one per minute.
-type series map[string]string
+// scenario is something that happens to a healthy cluster.
+type scenario struct {
+	name    string
+	setup   setup
+	minutes int
+	change  func(minute int, c *cluster) // Called before each scrape. Changes persist.
 
-// merge combines series. If a series appears more than once, the last value wins.
-func merge(all ...series) series {
-	merged := series{}
-	for _, s := range all {
-		maps.Copy(merged, s)
-	}
-	return merged
+	sources  []string          // The rule files to load. The default is exporter, etcd, and apiserver.
+	settings map[string]string // Settings of the mixin, in Jsonnet.
+	only     string            // A regular expression for the alerts to evaluate, which speeds up long cases.
+
+	// Each alert is written as "FROM-TO SOURCE SEVERITY NAME LABEL=VALUE ...", without the job label.
+	// The default cluster is prod.
+	want []string
 }
 
-// cluster is an etcd cluster with a 1 GB quota and the members m1 through m3 at 10.0.0.1 through 10.0.0.3.
-type cluster struct {
-	id    string // Member IDs are id+"1" to id+"3". If empty, etcd_server_id is left out.
-	down  int    // The number of members that stop in minute 3, starting with m1.
-	full  bool   // m3 uses 93% of its quota.
-	flood bool   // There are 200,000 events.
+// alert is a period in which an alert fires without a gap. Both ends are inclusive.
+type alert struct {
+	labels   map[string]string
+	from, to int
 }
 
-// whileUp returns the values of a series that ends when the member stops.
-func (c cluster) whileUp(member int, value string) string {
-	if member <= c.down {
-		return value + "x2 stale"
-	}
-	return value + "x99"
-}
-
-// failing returns the values of a gauge that falls to 0 in minute 3 if fails is true.
-func failing(fails bool) string {
-	if fails {
-		return "1x2 0x99"
-	}
-	return "1x99"
-}
-
-func (c cluster) size(member int) string {
-	if c.full && member == 3 {
-		return "93e7"
-	}
-	return "1e7"
-}
-
-func (c cluster) events() string {
-	if c.flood {
-		return "200000x99"
-	}
-	return "100x99"
-}
-
-// native returns etcd's own metrics, as scraped with the given target labels.
-func (c cluster) native(labels string) series {
-	s := series{}
-	for m := 1; m <= 3; m++ {
-		target := fmt.Sprintf(`%s,instance="10.0.0.%d:2381"`, labels, m)
-
-		s["up{"+target+"}"] = failing(m <= c.down)
-		s["etcd_mvcc_db_total_size_in_bytes{"+target+"}"] = c.whileUp(m, c.size(m))
-		s["etcd_server_quota_backend_bytes{"+target+"}"] = c.whileUp(m, "1e9")
-		s["etcd_server_has_leader{"+target+"}"] = c.whileUp(m, "1")
-		if m > c.down {
-			s["etcd_server_has_leader{"+target+"}"] = failing(c.down > 1)
-		}
-
-		if c.id != "" {
-			s[fmt.Sprintf(`etcd_server_id{%s,server_id="%s%d"}`, target, c.id, m)] = c.whileUp(m, "1")
-		}
-	}
-
-	return s
-}
-
-// exporter returns the exporter's metrics with the given target labels.
-func (c cluster) exporter(labels string) series {
-	s := series{
-		`etcdops_cluster_members{role="voter",` + labels + "}":                           "3x99",
-		"etcdops_cluster_quorum_size{" + labels + "}":                                    "2x99",
-		`etcdops_keyspace_group_keys{prefix="/registry/",group="events",` + labels + "}": c.events(),
-	}
-
-	for m := 1; m <= 3; m++ {
-		endpoint := fmt.Sprintf(`%s,url="https://10.0.0.%d:2379"`, labels, m)
-		member := fmt.Sprintf(`member="m%d",member_id="%s%d"`, m, c.id, m)
-
-		s["etcdops_endpoint_up{"+endpoint+"}"] = failing(m <= c.down)
-		s["etcdops_endpoint_info{"+endpoint+","+member+"}"] = c.whileUp(m, "1")
-		s["etcdops_endpoint_db_size_bytes{"+endpoint+"}"] = c.whileUp(m, c.size(m))
-		s["etcdops_endpoint_db_quota_bytes{"+endpoint+"}"] = c.whileUp(m, "1e9")
-		s["etcdops_member_info{"+labels+","+member+"}"] = "1x99"
-		s["etcdops_member_healthy{"+labels+","+member+"}"] = failing(m <= c.down || c.down > 1)
-	}
-
-	return s
-}
-
-// apiserver returns the metrics of an API server that uses the cluster.
-func (c cluster) apiserver(labels string) series {
-	return series{
-		"apiserver_storage_size_bytes{" + labels + "}":                c.size(3) + "x99",
-		`apiserver_storage_objects{resource="events",` + labels + "}": c.events(),
-	}
-}
-
-// vanishing makes constant series end in the given minute, as if their targets had been removed.
-func vanishing(s series, minute int) series {
-	ended := series{}
-	for name, values := range s {
-		value, _, _ := strings.Cut(values, "x")
-		ended[name] = fmt.Sprintf("%sx%d stale", value, minute-1)
-	}
-	return ended
-}
-
-// expectAlerts fails unless the alerts that fire during the first minutes of the input are exactly those
-// in want. Each alert is written as NAME{LABELS}, without the severity label.
-func expectAlerts(t *testing.T, input series, minutes int, want []string) {
+// parseAlert parses an element of scenario.want.
+func parseAlert(t *testing.T, text string) alert {
 	t.Helper()
-	expectPeriods(t, filepath.Join(root, "alerts"), input, period{to: minutes, want: want})
+
+	words := strings.Fields(text)
+	a := alert{labels: map[string]string{"source": words[1], "severity": words[2], "alertname": words[3], "cluster": "prod"}}
+	if _, err := fmt.Sscanf(words[0], "%d-%d", &a.from, &a.to); err != nil {
+		t.Fatalf("%s: %v", text, err)
+	}
+
+	for _, word := range words[4:] {
+		name, value, _ := strings.Cut(word, "=")
+		a.labels[name] = value
+	}
+	return a
 }
 
-// period lists every alert that fires at any time in a range of minutes. Both ends are inclusive.
-type period struct {
-	from    int
-	to      int
-	pending bool // Pending alerts also count.
-	want    []string
+// series returns the alert's labels in promtool's notation.
+func (a alert) series() string {
+	var pairs []string
+	for name, value := range a.labels {
+		if value != "" {
+			pairs = append(pairs, fmt.Sprintf("%s=%q", name, value))
+		}
+	}
+	return "{" + strings.Join(pairs, ",") + "}"
 }
 
-// object is a mapping in a promtool test file.
+// object is a mapping in a YAML file.
 type object = map[string]any
 
-// check returns the promtool expression test for the period.
-func (p period) check() object {
-	var samples []object
-	for _, alert := range p.want {
-		name, labels, _ := strings.Cut(alert, "{")
-		samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
-	}
-
-	states := "firing"
-	if p.pending {
-		states += "|pending"
-	}
-
-	// Ranges exclude their start, so the extra second brings in the first minute of the period.
-	const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q}[%dm1s]))`
-	return object{
-		"expr":        fmt.Sprintf(fired, states, p.to-p.from),
-		"eval_time":   fmt.Sprintf("%dm", p.to),
-		"exp_samples": samples,
-	}
-}
-
-// ruleGroups returns the names and files of the rule groups in dir, in evaluation order. The
-// remediation and backup groups are included only if the input has their series.
-func ruleGroups(dir string, input series) (groups, files []string) {
-	// Each group runs before the groups that it depends on, which produces the longest delays.
-	names := "performance exporter membership space cluster history hosts requests sources"
-
-	selectors := strings.Join(slices.Collect(maps.Keys(input)), " ")
-	if strings.Contains(selectors, "etcdops_remediation_") {
-		names = "remediation " + names
-	}
-	if strings.Contains(selectors, "etcdops_backup_") {
-		names = "backups " + names
-	}
-
-	for name := range strings.FieldsSeq(names) {
-		file := filepath.Join(dir, "etcdops-"+name+".yaml")
-		if _, err := os.Stat(file); err != nil {
-			continue // The group is disabled in the mixin's settings.
-		}
-
-		groups = append(groups, "etcdops-"+name)
-		files = append(files, file)
-	}
-	return groups, files
-}
-
-// expectPeriods evaluates the rule files in dir and fails unless each period has exactly the
-// wanted alerts.
-func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
+// run checks each scenario in a parallel subtest, with one scrape and one evaluation per minute.
+func run(t *testing.T, scenarios ...scenario) {
 	t.Helper()
 
 	promtool, err := stack.Tool(root, "promtool")
 	need.Tool(t, err)
 
-	dir, err = filepath.Abs(dir)
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+
+			file := writeYAML(t, object{
+				"rule_files": []string{s.ruleFile(t)},
+				"tests":      []object{{"interval": "1m", "input_series": s.simulate(), "promql_expr_test": s.checks(t)}},
+			})
+
+			if output, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
+				t.Errorf("promtool: %v\n%s", err, output)
+			}
+		})
+	}
+}
+
+// checks returns promtool tests for the first minute, the last minute, and the duration of every alert.
+func (s scenario) checks(t *testing.T) []object {
+	t.Helper()
+
+	var first, last, duration []object
+	for _, text := range s.want {
+		a := parseAlert(t, text)
+		first = append(first, object{"labels": a.series(), "value": a.from})
+		last = append(last, object{"labels": a.series(), "value": a.to})
+		duration = append(duration, object{"labels": a.series(), "value": a.to - a.from + 1})
+	}
+
+	check := func(function string, want []object) object {
+		const minutes = `%s(max without (alertstate, job) (timestamp(ALERTS{alertstate="firing"}) / 60)[%dm:1m])`
+		return object{"expr": fmt.Sprintf(minutes, function, s.minutes+1), "eval_time": fmt.Sprintf("%dm", s.minutes), "exp_samples": want}
+	}
+	return []object{check("min_over_time", first), check("max_over_time", last), check("count_over_time", duration)}
+}
+
+// simulate returns the scenario's series in promtool's notation.
+func (s scenario) simulate() []object {
+	c := newCluster()
+	values := map[string][]string{}
+
+	for minute := range s.minutes + 1 {
+		if s.change != nil {
+			s.change(minute, c)
+		}
+		c.advance(minute)
+
+		for name, value := range s.setup(c) {
+			if values[name] == nil {
+				values[name] = slices.Repeat([]string{"stale"}, s.minutes+1)
+			}
+			values[name][minute] = strconv.FormatFloat(value, 'f', -1, 64)
+		}
+	}
+
+	var series []object
+	for name, all := range values {
+		series = append(series, object{"series": name, "values": strings.Join(all, " ")})
+	}
+	return series
+}
+
+// ruleFile writes the scenario's rules to a file and returns its path.
+func (s scenario) ruleFile(t *testing.T) string {
+	t.Helper()
+
+	dir := root
+	if s.settings != nil {
+		_, err := stack.Tool(root, "jsonnet")
+		need.Tool(t, err)
+
+		dir = t.TempDir()
+		if err := stack.Render(t.Context(), root, dir, s.settings); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	sources := s.sources
+	if sources == nil {
+		sources = []string{"exporter", "etcd", "apiserver"}
+	}
+
+	only := regexp.MustCompile(s.only)
+	var rules []object
+	for _, source := range sources {
+		text, err := os.ReadFile(filepath.Join(dir, "alerts", "etcdops-"+source+".yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var file struct {
+			Groups []struct{ Rules []object }
+		}
+		if err := yaml.Unmarshal(text, &file); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, group := range file.Groups {
+			rules = append(rules, group.Rules...)
+		}
+	}
+	rules = slices.DeleteFunc(rules, func(rule object) bool { return !only.MatchString(fmt.Sprint(rule["alert"])) })
+
+	return writeYAML(t, object{"groups": []object{{"name": "all", "rules": rules}}})
+}
+
+func writeYAML(t *testing.T, value any) string {
+	t.Helper()
+
+	text, err := yaml.Marshal(value)
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups, files := ruleGroups(dir, input)
 
-	var inputs []object
-	for _, name := range slices.Sorted(maps.Keys(input)) {
-		inputs = append(inputs, object{"series": name, "values": input[name]})
-	}
-
-	var checks []object
-	for _, p := range periods {
-		checks = append(checks, p.check())
-	}
-
-	text, err := json.Marshal(object{
-		"rule_files":       files,
-		"group_eval_order": groups,
-		"tests":            []object{{"interval": "1m", "input_series": inputs, "promql_expr_test": checks}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	file := filepath.Join(t.TempDir(), "test.yaml")
+	file := filepath.Join(t.TempDir(), "file.yaml")
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-
-	if output, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("promtool: %v\n%s", err, output)
-	}
+	return file
 }
