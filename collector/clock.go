@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -62,6 +63,9 @@ const (
 	clockReadyTimeout   = 200 * time.Millisecond // how long a scrape waits for the first samples
 	clockIdleTimeout    = time.Minute            // how long sampling continues after the last scrape
 )
+
+// MaxClockSkew is the largest difference between two clocks that is not a problem.
+const MaxClockSkew = time.Second
 
 // ClockSkew is the member's clock minus the exporter's clock. The true value is within MaxError of Skew.
 type ClockSkew struct {
@@ -125,6 +129,7 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 
 	// Wait briefly for new endpoints so that even their first scrape can include an estimate.
 	var errs []error
+	var distances []time.Duration // how far each clock is at least from the exporter's
 	deadline := time.Now().Add(clockReadyTimeout)
 	for _, e := range o.Endpoints {
 		m := c.members[e.URL]
@@ -141,9 +146,14 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 		case err == nil:
 			out.addEndpoint(endpointClockSkew, estimate.Skew.Seconds(), e.Endpoint)
 			out.addEndpoint(endpointClockSkewError, estimate.MaxError.Seconds(), e.Endpoint)
+			distances = append(distances, estimate.Skew.Abs()-estimate.MaxError)
 		case !errors.Is(err, ErrPending) && !errors.Is(err, etcd.ErrNoHTTP):
 			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
 		}
+	}
+
+	if len(distances) > 0 && slices.Min(distances) > MaxClockSkew {
+		out.Add(exporterProblem, 1, "clock", "", "", "")
 	}
 	return errors.Join(errs...)
 }

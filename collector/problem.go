@@ -2,11 +2,7 @@
 
 package collector
 
-import (
-	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
-)
+import "github.com/prometheus/client_golang/prometheus"
 
 var exporterProblem = ExporterMetrics.gauge(
 	"exporter_problem",
@@ -18,15 +14,12 @@ var exporterProblem = ExporterMetrics.gauge(
 	"reason", "url", "member", "collector",
 )
 
-// MaxClockSkew is the largest difference between two clocks that is not a problem.
-const MaxClockSkew = time.Second
-
 // ConfigurationProblem returns the series that reports a cluster's invalid configuration.
 func ConfigurationProblem() prometheus.Gatherer {
 	return samples{exporterProblem.Sample(1, "cluster_configuration", "", "", "")}
 }
 
-// addProblems reports the endpoints and voters that the exporter cannot check, and whether its clock is wrong.
+// addProblems reports the endpoints and voters that the exporter cannot check.
 func addProblems(out *Output) {
 	for _, e := range out.Endpoints {
 		if e.StateUnknown() {
@@ -39,23 +32,4 @@ func addProblems(out *Output) {
 			out.Add(exporterProblem, 1, "member", "", m.Name, "")
 		}
 	}
-
-	if differsFromAll(out.Clocks) {
-		out.Add(exporterProblem, 1, "clock", "", "", "")
-	}
-}
-
-// differsFromAll reports whether the exporter's clock certainly differs from every clock that could be read.
-func differsFromAll(clocks map[string]*Clock) (differs bool) {
-	for _, clock := range clocks {
-		estimate, err := clock.Estimate()
-		if err != nil {
-			continue
-		}
-		if estimate.Skew.Abs()-estimate.MaxError <= MaxClockSkew {
-			return false
-		}
-		differs = true
-	}
-	return differs
 }

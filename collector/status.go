@@ -16,9 +16,7 @@ var (
 
 	endpointUp = statusMetrics.endpointGauge(
 		"endpoint_up",
-		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known endpoint. "+
-			"On all endpoint metrics, the member label is the member's name, even while the member is down, or "+
-			"the endpoint's host:port if the name has never been known.",
+		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known endpoint.",
 	)
 	endpointInfo = statusMetrics.endpointGauge(
 		"endpoint_info",
