@@ -1,5 +1,185 @@
 # Generated from mixin/ by make generate: do not edit.
 groups:
+  - interval: "30s"
+    name: "etcdops-etcd-outages"
+    rules:
+      - alert: "EtcdQuorumLost"
+        annotations:
+          description: "At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} have no leader or cannot be scraped. Do not restart a running member before you have saved a snapshot from it."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
+          summary: "etcd has lost quorum and all writes are failing."
+        expr: |
+          avg by (cluster, namespace, job) (etcd_server_has_leader{job=~".*etcd", via=""} or up{job=~".*etcd", via=""}) <= 0.5
+          and on (cluster, namespace, job) max_over_time(up{job=~".*etcd", via=""}[6h]) == 1
+          unless on (cluster, namespace, job) (etcd_server_has_leader{job=~".*etcd", via=""} == 1
+            and on (cluster, namespace, job, instance, member) etcd_network_active_peers{job=~".*etcd", via=""} == 1)
+        for: "2m30s"
+        keep_firing_for: "3m"
+        labels:
+          severity: "critical"
+          source: "etcd"
+      - alert: "EtcdAlarmNoSpace"
+        annotations:
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
+          summary: "The etcd database is full and writes are being rejected."
+        expr: |
+          max by (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}) >= 1
+          or max by (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}) > 0.95
+            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0
+          or max by (cluster, namespace, job) (increase(etcd_mvcc_put_total{job=~".*etcd", via=""}[2m])) == 0
+            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 10
+        for: "1m"
+        keep_firing_for: "30s"
+        labels:
+          severity: "critical"
+          source: "etcd"
+  - name: "etcdops-etcd-direct"
+    rules:
+      - alert: "EtcdMemberDown"
+        annotations:
+          description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is down, has no leader, or is restarting repeatedly."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
+          summary: "An etcd member is down, unhealthy, or restarting repeatedly."
+        expr: |
+          group by (cluster, namespace, job, instance, member) (
+            avg_over_time(up{job=~".*etcd", via=""}[2m]) <= 0.5
+            or avg_over_time(etcd_server_has_leader{job=~".*etcd", via=""}[2m]) <= 0.5
+            or changes(process_start_time_seconds{job=~".*etcd", via=""}[1h]) >= 3 and up{job=~".*etcd", via=""}
+          ) and on (cluster, namespace, job) max_over_time(up{job=~".*etcd", via=""}[6h]) == 1
+        for: "5m"
+        keep_firing_for: "4m"
+        labels:
+          severity: "warning"
+          source: "etcd"
+      - alert: "EtcdMemberNotJoined"
+        annotations:
+          description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is still a learner."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
+          summary: "A new etcd member has not joined the cluster."
+        expr: "max by (cluster, namespace, job, instance, member) (last_over_time(etcd_server_is_learner{job=~\".*etcd\", via=\"\"}[2m])) == 1"
+        for: "32m"
+        labels:
+          severity: "warning"
+          source: "etcd"
+      - alert: "EtcdLeaderChanges"
+        annotations:
+          description: "The leader of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} changed {{ $value }} times in the last 15 minutes. Writes stall during each election."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
+          summary: "etcd leader elections are too frequent."
+        expr: |
+          max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m]))) >= 3
+          unless max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m])))
+            < 3 + sum by (cluster, namespace, job) (changes(process_start_time_seconds{job=~".*etcd", via=""}[15m]))
+          unless on (cluster) changes(etcdops_endpoint_raft_term[15m]) > 0
+        for: "5m"
+        keep_firing_for: "1m"
+        labels:
+          severity: "warning"
+          source: "etcd"
+      - alert: "EtcdQuotaLow"
+        annotations:
+          description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ 0.9 | humanizePercentage }}, or it is expected to be full within 4 hours."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
+          summary: "The etcd database is filling up."
+        expr: |
+          max by (cluster, namespace, job, instance, member) (
+            etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.9
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} and (
+              predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[10m], 50 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
+                and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6m]) > 0
+              or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])
+                - 4 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
+                and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
+            ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.35
+          )
+          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
+        for: "11m"
+        keep_firing_for: "3m"
+        labels:
+          severity: "critical"
+          source: "etcd"
+      - alert: "EtcdQuotaLow"
+        annotations:
+          description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ 0.75 | humanizePercentage }}, or it is expected to be full within 24 hours."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
+          summary: "The etcd database is filling up."
+        expr: |
+          max by (cluster, namespace, job, instance, member) (
+            etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.75
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
+              and predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6h], 24 * 3600) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
+              and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[20m]) > 0
+              and etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} offset 1h
+              unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.3
+          )
+          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
+        for: "31m"
+        keep_firing_for: "3m"
+        labels:
+          severity: "warning"
+          source: "etcd"
+      - alert: "EtcdFragmented"
+        annotations:
+          description: "Defragmenting member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} would free {{ $value | humanizePercentage }} of its database file."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
+          summary: "The etcd database is fragmented."
+        expr: |
+          max by (cluster, namespace, job, instance, member) (
+            1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[5m]) > 0.5
+            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[5m]) > 104857600
+          )
+        for: "2h1m"
+        labels:
+          severity: "warning"
+          source: "etcd"
+      - alert: "EtcdCompactionStalled"
+        annotations:
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} added {{ $value | humanize }} revisions in the last 90m without a compaction."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
+          summary: "The etcd history is not being compacted."
+        expr: |
+          max by (cluster, namespace, job) (
+            etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""} - etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""} offset 90m > 1000
+            and etcd_debugging_mvcc_compact_revision{job=~".*etcd", via=""} == etcd_debugging_mvcc_compact_revision{job=~".*etcd", via=""} offset 90m
+          )
+        for: "31m"
+        keep_firing_for: "3m"
+        labels:
+          severity: "warning"
+          source: "etcd"
+      - alert: "EtcdDataInconsistent"
+        annotations:
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is rejecting writes because of the CORRUPT alarm."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
+          summary: "etcd members have inconsistent data."
+        expr: |
+          sum by (cluster, namespace, job) (
+            increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="DataLoss", job=~".*etcd", via=""}[2m])
+          ) > 0
+        for: "1m"
+        keep_firing_for: "2m"
+        labels:
+          severity: "critical"
+          source: "etcd"
+      - alert: "EtcdRevisionRegressed"
+        annotations:
+          description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} decreased by at least {{ $value | humanize }}, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
+          summary: "The etcd revision has decreased, and clients are missing changes."
+        expr: |
+          max by (cluster, namespace, job) (max_over_time(etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""}[1h]))
+          - max by (cluster, namespace, job) (etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""}) > 0
+          and on (cluster, namespace, job) etcd_server_is_leader{job=~".*etcd", via=""} == 1
+        for: "2m"
+        keep_firing_for: "55m"
+        labels:
+          severity: "critical"
+          source: "etcd"
   - name: "etcdops-etcd"
     rules:
       - alert: "EtcdRequestsFailing"
@@ -198,182 +378,5 @@ groups:
         labels:
           reason: "series"
           severity: "warning"
-          source: "etcd"
-  - name: "etcdops-etcd-direct"
-    rules:
-      - alert: "EtcdQuorumLost"
-        annotations:
-          description: "At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} have no leader or cannot be scraped. Do not restart a running member before you have saved a snapshot from it."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
-          summary: "etcd has lost quorum and all writes are failing."
-        expr: |
-          avg by (cluster, namespace, job) (etcd_server_has_leader{job=~".*etcd", via=""} or up{job=~".*etcd", via=""}) <= 0.5
-          and on (cluster, namespace, job) max_over_time(up{job=~".*etcd", via=""}[6h]) == 1
-          unless on (cluster, namespace, job) (etcd_server_has_leader{job=~".*etcd", via=""} == 1
-            and on (cluster, namespace, job, instance, member) etcd_network_active_peers{job=~".*etcd", via=""} == 1)
-        for: "2m30s"
-        keep_firing_for: "3m"
-        labels:
-          severity: "critical"
-          source: "etcd"
-      - alert: "EtcdMemberDown"
-        annotations:
-          description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is down, has no leader, or is restarting repeatedly."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
-          summary: "An etcd member is down, unhealthy, or restarting repeatedly."
-        expr: |
-          group by (cluster, namespace, job, instance, member) (
-            avg_over_time(up{job=~".*etcd", via=""}[2m]) <= 0.5
-            or avg_over_time(etcd_server_has_leader{job=~".*etcd", via=""}[2m]) <= 0.5
-            or changes(process_start_time_seconds{job=~".*etcd", via=""}[1h]) >= 3 and up{job=~".*etcd", via=""}
-          ) and on (cluster, namespace, job) max_over_time(up{job=~".*etcd", via=""}[6h]) == 1
-        for: "5m"
-        keep_firing_for: "4m"
-        labels:
-          severity: "warning"
-          source: "etcd"
-      - alert: "EtcdMemberNotJoined"
-        annotations:
-          description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is still a learner."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
-          summary: "A new etcd member has not joined the cluster."
-        expr: "max by (cluster, namespace, job, instance, member) (last_over_time(etcd_server_is_learner{job=~\".*etcd\", via=\"\"}[2m])) == 1"
-        for: "32m"
-        labels:
-          severity: "warning"
-          source: "etcd"
-      - alert: "EtcdLeaderChanges"
-        annotations:
-          description: "The leader of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} changed {{ $value }} times in the last 15 minutes. Writes stall during each election."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-          summary: "etcd leader elections are too frequent."
-        expr: |
-          max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m]))) >= 3
-          unless max by (cluster, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{job=~".*etcd", via=""}[15m])))
-            < 3 + sum by (cluster, namespace, job) (changes(process_start_time_seconds{job=~".*etcd", via=""}[15m]))
-          unless on (cluster) changes(etcdops_endpoint_raft_term[15m]) > 0
-        for: "5m"
-        keep_firing_for: "1m"
-        labels:
-          severity: "warning"
-          source: "etcd"
-      - alert: "EtcdAlarmNoSpace"
-        annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-          summary: "The etcd database is full and writes are being rejected."
-        expr: |
-          max by (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}) >= 1
-          or max by (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}) > 0.95
-            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0
-          or max by (cluster, namespace, job) (increase(etcd_mvcc_put_total{job=~".*etcd", via=""}[2m])) == 0
-            and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 10
-        for: "1m"
-        keep_firing_for: "30s"
-        labels:
-          severity: "critical"
-          source: "etcd"
-      - alert: "EtcdQuotaLow"
-        annotations:
-          description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ 0.9 | humanizePercentage }}, or it is expected to be full within 4 hours."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-          summary: "The etcd database is filling up."
-        expr: |
-          max by (cluster, namespace, job, instance, member) (
-            etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.9
-            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} and (
-              predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[10m], 50 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
-                and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6m]) > 0
-              or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])
-                - 4 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
-                and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
-            ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.35
-          )
-          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
-            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
-          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
-        for: "11m"
-        keep_firing_for: "3m"
-        labels:
-          severity: "critical"
-          source: "etcd"
-      - alert: "EtcdQuotaLow"
-        annotations:
-          description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ 0.75 | humanizePercentage }}, or it is expected to be full within 24 hours."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-          summary: "The etcd database is filling up."
-        expr: |
-          max by (cluster, namespace, job, instance, member) (
-            etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.75
-            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
-              and predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6h], 24 * 3600) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
-              and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[20m]) > 0
-              and etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} offset 1h
-              unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.3
-          )
-          unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
-            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
-          unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
-        for: "31m"
-        keep_firing_for: "3m"
-        labels:
-          severity: "warning"
-          source: "etcd"
-      - alert: "EtcdFragmented"
-        annotations:
-          description: "Defragmenting member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} would free {{ $value | humanizePercentage }} of its database file."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
-          summary: "The etcd database is fragmented."
-        expr: |
-          max by (cluster, namespace, job, instance, member) (
-            1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[5m]) > 0.5
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[5m]) > 104857600
-          )
-        for: "2h1m"
-        labels:
-          severity: "warning"
-          source: "etcd"
-      - alert: "EtcdCompactionStalled"
-        annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} added {{ $value | humanize }} revisions in the last 90m without a compaction."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
-          summary: "The etcd history is not being compacted."
-        expr: |
-          max by (cluster, namespace, job) (
-            etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""} - etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""} offset 90m > 1000
-            and etcd_debugging_mvcc_compact_revision{job=~".*etcd", via=""} == etcd_debugging_mvcc_compact_revision{job=~".*etcd", via=""} offset 90m
-          )
-        for: "31m"
-        keep_firing_for: "3m"
-        labels:
-          severity: "warning"
-          source: "etcd"
-      - alert: "EtcdDataInconsistent"
-        annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is rejecting writes because of the CORRUPT alarm."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
-          summary: "etcd members have inconsistent data."
-        expr: |
-          sum by (cluster, namespace, job) (
-            increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="DataLoss", job=~".*etcd", via=""}[2m])
-          ) > 0
-        for: "1m"
-        keep_firing_for: "2m"
-        labels:
-          severity: "critical"
-          source: "etcd"
-      - alert: "EtcdRevisionRegressed"
-        annotations:
-          description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} decreased by at least {{ $value | humanize }}, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
-          summary: "The etcd revision has decreased, and clients are missing changes."
-        expr: |
-          max by (cluster, namespace, job) (max_over_time(etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""}[1h]))
-          - max by (cluster, namespace, job) (etcd_debugging_mvcc_current_revision{job=~".*etcd", via=""}) > 0
-          and on (cluster, namespace, job) etcd_server_is_leader{job=~".*etcd", via=""} == 1
-        for: "2m"
-        keep_firing_for: "55m"
-        labels:
-          severity: "critical"
           source: "etcd"
 

@@ -1,6 +1,7 @@
 # Generated from mixin/ by make generate: do not edit.
 groups:
-  - name: "etcdops-exporter-members"
+  - interval: "30s"
+    name: "etcdops-exporter-outages"
     rules:
       - alert: "EtcdQuorumLost"
         annotations:
@@ -22,6 +23,18 @@ groups:
         labels:
           severity: "critical"
           source: "exporter"
+      - alert: "EtcdAlarmNoSpace"
+        annotations:
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
+          summary: "The etcd database is full and writes are being rejected."
+        expr: "max by (cluster) (etcdops_alarm_active{alarm=\"NOSPACE\"}) == 1"
+        keep_firing_for: "3m"
+        labels:
+          severity: "critical"
+          source: "exporter"
+  - name: "etcdops-exporter-members"
+    rules:
       - alert: "EtcdMemberDown"
         annotations:
           description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is down, has no leader, or is failing repeatedly."
@@ -162,16 +175,6 @@ groups:
           source: "exporter"
   - name: "etcdops-exporter-storage"
     rules:
-      - alert: "EtcdAlarmNoSpace"
-        annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-          summary: "The etcd database is full and writes are being rejected."
-        expr: "max by (cluster) (etcdops_alarm_active{alarm=\"NOSPACE\"}) == 1"
-        keep_firing_for: "3m"
-        labels:
-          severity: "critical"
-          source: "exporter"
       - alert: "EtcdQuotaLow"
         annotations:
           description: "The database of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ 0.9 | humanizePercentage }}, or it is expected to be full within 4 hours."

@@ -46,6 +46,10 @@
     // The runbook URL. %s is replaced with the alert name.
     runbookURLPattern: 'https://github.com/etcdops/etcdops/blob/main/docs/runbooks/%s.md',
 
+    // How often EtcdQuorumLost and EtcdAlarmNoSpace are evaluated. At its default of one minute, vmalert
+    // can be two and a half minutes behind.
+    outageInterval: '30s',
+
     // ---- Members ----------------------------------------------------------------
 
     // EtcdMemberDown: the number of outages per hour that counts as flapping.

@@ -260,7 +260,7 @@ local monitoring(config) = [
 
 // Faults that the exporter also reports. These alerts count only members that are scraped directly. They
 // start later and end earlier than the exporter's, so that one inhibition rule removes the duplicate.
-local direct(config) =
+local directGroups(config) =
   local fields = config {
     up: 'up{%(directSelector)s}' % config,
     hasLeader: 'etcd_server_has_leader{%(directSelector)s}' % config,
@@ -285,7 +285,7 @@ local direct(config) =
     ||| % fields,
   });
 
-  [
+  local outages = [
     {
       // A member that has a leader and a peer proves that only the scrapes of the others are failing.
       alert: 'EtcdQuorumLost',
@@ -305,6 +305,31 @@ local direct(config) =
         ) % config,
       },
     },
+    {
+      // etcd_debugging_server_alarms is unreliable: it increases with every activation, decreases only once,
+      // and is reset by a restart. etcd also returns ResourceExhausted for oversized requests, so either the
+      // file must be nearly full, or writes must fail repeatedly while none succeeds.
+      alert: 'EtcdAlarmNoSpace',
+      expr: |||
+        max by (%(etcdCluster)s) (%(size)s / %(quota)s) >= 1
+        or max by (%(etcdCluster)s) (%(size)s / %(quota)s) > 0.95
+          and on (%(etcdCluster)s) %(rejected)s > 0
+        or max by (%(etcdCluster)s) (increase(etcd_mvcc_put_total{%(directSelector)s}[2m])) == 0
+          and on (%(etcdCluster)s) %(rejected)s > 10
+      ||| % fields,
+      'for': '1m',
+      keep_firing_for: '30s',
+      labels: { severity: 'critical' },
+      annotations: {
+        description: (
+          'Cluster %(clusterName)s has reached its quota. '
+          + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'
+        ) % config,
+      },
+    },
+  ];
+
+  local others = [
     {
       alert: 'EtcdMemberDown',
       expr: |||
@@ -340,28 +365,6 @@ local direct(config) =
       keep_firing_for: '1m',
       labels: { severity: 'warning' },
       annotations: { description: 'The leader of cluster %(clusterName)s changed {{ $value }} times in the last 15 minutes. Writes stall during each election.' % config },
-    },
-    {
-      // etcd_debugging_server_alarms is unreliable: it increases with every activation, decreases only once,
-      // and is reset by a restart. etcd also returns ResourceExhausted for oversized requests, so either the
-      // file must be nearly full, or writes must fail repeatedly while none succeeds.
-      alert: 'EtcdAlarmNoSpace',
-      expr: |||
-        max by (%(etcdCluster)s) (%(size)s / %(quota)s) >= 1
-        or max by (%(etcdCluster)s) (%(size)s / %(quota)s) > 0.95
-          and on (%(etcdCluster)s) %(rejected)s > 0
-        or max by (%(etcdCluster)s) (increase(etcd_mvcc_put_total{%(directSelector)s}[2m])) == 0
-          and on (%(etcdCluster)s) %(rejected)s > 10
-      ||| % fields,
-      'for': '1m',
-      keep_firing_for: '30s',
-      labels: { severity: 'critical' },
-      annotations: {
-        description: (
-          'Cluster %(clusterName)s has reached its quota. '
-          + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'
-        ) % config,
-      },
     },
     quota.critical { 'for': '11m', keep_firing_for: '3m' },
     quota.warning { 'for': '31m', keep_firing_for: '3m' },
@@ -427,7 +430,10 @@ local direct(config) =
     },
   ];
 
-function(config) [
-  { name: 'etcdops-etcd', rules: requests(config) + peers(config) + resources(config) + monitoring(config) },
-  { name: 'etcdops-etcd-direct', rules: direct(config) },
-]
+  [
+    { name: 'etcdops-etcd-outages', interval: config.outageInterval, rules: outages },
+    { name: 'etcdops-etcd-direct', rules: others },
+  ];
+
+function(config)
+  directGroups(config) + [{ name: 'etcdops-etcd', rules: requests(config) + peers(config) + resources(config) + monitoring(config) }]

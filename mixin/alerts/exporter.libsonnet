@@ -2,7 +2,7 @@
 // cluster, or a restarted one, fire a single alert.
 local quotaLow = import 'quota.libsonnet';
 
-local members(config) = [
+local outages(config) = [
   {
     // The second clause is for exporters that each see only a part of the outage. The name of a pod that
     // is gone does not resolve, which counts only next to a member that is known to be unhealthy. The
@@ -29,6 +29,23 @@ local members(config) = [
       ) % config,
     },
   },
+  {
+    // The remediator can end the outage within Alertmanager's group_wait. Without keep_firing_for, the
+    // alert would resolve before anyone is notified.
+    alert: 'EtcdAlarmNoSpace',
+    expr: 'max by (%(cluster)s) (etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s}) == 1' % config,
+    keep_firing_for: '3m',
+    labels: { severity: 'critical' },
+    annotations: {
+      description: (
+        'Cluster %(clusterName)s has reached its quota. '
+        + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'
+      ) % config,
+    },
+  },
+];
+
+local members(config) = [
   {
     // The average keeps one good sample from hiding a crash loop, and the second clause catches a member
     // that is up most of the time. A member without a name is left to EtcdMemberNotJoined.
@@ -198,20 +215,6 @@ local space(config) =
   });
 
   [
-    {
-      // The remediator can end the outage within Alertmanager's group_wait. Without keep_firing_for, the
-      // alert would resolve before anyone is notified.
-      alert: 'EtcdAlarmNoSpace',
-      expr: 'max by (%(cluster)s) (etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s}) == 1' % config,
-      keep_firing_for: '3m',
-      labels: { severity: 'critical' },
-      annotations: {
-        description: (
-          'Cluster %(clusterName)s has reached its quota. '
-          + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'
-        ) % config,
-      },
-    },
     quota.critical,
     quota.warning,
     {
@@ -437,6 +440,7 @@ local monitoring(config) =
   ];
 
 function(config) [
+  { name: 'etcdops-exporter-outages', interval: config.outageInterval, rules: outages(config) },
   { name: 'etcdops-exporter-members', rules: members(config) + certificates(config) },
   { name: 'etcdops-exporter-storage', rules: space(config) + backups(config) },
   { name: 'etcdops-exporter-monitoring', rules: monitoring(config) },

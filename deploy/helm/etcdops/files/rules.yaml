@@ -115,6 +115,186 @@ sources:
             severity: "warning"
             source: "apiserver"
   etcd:
+    - interval: "${outageInterval}"
+      name: "etcdops-etcd-outages"
+      rules:
+        - alert: "EtcdQuorumLost"
+          annotations:
+            description: "At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} have no leader or cannot be scraped. Do not restart a running member before you have saved a snapshot from it."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
+            summary: "etcd has lost quorum and all writes are failing."
+          expr: |
+            avg by (${clusterLabels}, namespace, job) (etcd_server_has_leader{${etcdSelector}, via=""} or up{${etcdSelector}, via=""}) <= 0.5
+            and on (${clusterLabels}, namespace, job) max_over_time(up{${etcdSelector}, via=""}[6h]) == 1
+            unless on (${clusterLabels}, namespace, job) (etcd_server_has_leader{${etcdSelector}, via=""} == 1
+              and on (${clusterLabels}, namespace, job, instance, member) etcd_network_active_peers{${etcdSelector}, via=""} == 1)
+          for: "2m30s"
+          keep_firing_for: "3m"
+          labels:
+            severity: "critical"
+            source: "etcd"
+        - alert: "EtcdAlarmNoSpace"
+          annotations:
+            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
+            summary: "The etcd database is full and writes are being rejected."
+          expr: |
+            max by (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}) >= 1
+            or max by (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}) > 0.95
+              and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0
+            or max by (${clusterLabels}, namespace, job) (increase(etcd_mvcc_put_total{${etcdSelector}, via=""}[2m])) == 0
+              and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 10
+          for: "1m"
+          keep_firing_for: "30s"
+          labels:
+            severity: "critical"
+            source: "etcd"
+    - name: "etcdops-etcd-direct"
+      rules:
+        - alert: "EtcdMemberDown"
+          annotations:
+            description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is down, has no leader, or is restarting repeatedly."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
+            summary: "An etcd member is down, unhealthy, or restarting repeatedly."
+          expr: |
+            group by (${clusterLabels}, namespace, job, instance, member) (
+              avg_over_time(up{${etcdSelector}, via=""}[2m]) <= 0.5
+              or avg_over_time(etcd_server_has_leader{${etcdSelector}, via=""}[2m]) <= 0.5
+              or changes(process_start_time_seconds{${etcdSelector}, via=""}[1h]) >= ${memberOutages} and up{${etcdSelector}, via=""}
+            ) and on (${clusterLabels}, namespace, job) max_over_time(up{${etcdSelector}, via=""}[6h]) == 1
+          for: "5m"
+          keep_firing_for: "4m"
+          labels:
+            severity: "warning"
+            source: "etcd"
+        - alert: "EtcdMemberNotJoined"
+          annotations:
+            description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is still a learner."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
+            summary: "A new etcd member has not joined the cluster."
+          expr: "max by (${clusterLabels}, namespace, job, instance, member) (last_over_time(etcd_server_is_learner{${etcdSelector}, via=\"\"}[2m])) == 1"
+          for: "32m"
+          labels:
+            severity: "warning"
+            source: "etcd"
+        - alert: "EtcdLeaderChanges"
+          annotations:
+            description: "The leader of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} changed {{ $value }} times in the last 15 minutes. Writes stall during each election."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
+            summary: "etcd leader elections are too frequent."
+          expr: |
+            max by (${clusterLabels}, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{${etcdSelector}, via=""}[15m]))) >= ${leaderChangesSeen}
+            unless max by (${clusterLabels}, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{${etcdSelector}, via=""}[15m])))
+              < ${leaderChangesSeen} + sum by (${clusterLabels}, namespace, job) (changes(process_start_time_seconds{${etcdSelector}, via=""}[15m]))
+            unless on (${clusterLabels}) changes(etcdops_endpoint_raft_term{${exporterSelector}}[15m]) > 0
+          for: "5m"
+          keep_firing_for: "1m"
+          labels:
+            severity: "warning"
+            source: "etcd"
+        - alert: "EtcdQuotaLow"
+          annotations:
+            description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ ${quotaCriticalUsed} | humanizePercentage }}, or it is expected to be full within ${quotaCriticalHours} hours."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
+            summary: "The etcd database is filling up."
+          expr: |
+            max by (${clusterLabels}, namespace, job, instance, member) (
+              etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > ${quotaCriticalUsed}
+              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} and (
+                predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[10m], ${quotaSurgeMinutes} * 60) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
+                  and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6m]) > 0
+                or (1 + ${quotaCriticalHours}) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h])
+                  - ${quotaCriticalHours} * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
+                  and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 6m)
+              ) unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaCriticalFrom}
+            )
+            unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
+              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95 and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
+            unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
+          for: "11m"
+          keep_firing_for: "3m"
+          labels:
+            severity: "critical"
+            source: "etcd"
+        - alert: "EtcdQuotaLow"
+          annotations:
+            description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ ${quotaWarningUsed} | humanizePercentage }}, or it is expected to be full within ${quotaWarningHours} hours."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
+            summary: "The etcd database is filling up."
+          expr: |
+            max by (${clusterLabels}, namespace, job, instance, member) (
+              etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > ${quotaWarningUsed}
+              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
+                and predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6h], ${quotaWarningHours} * 3600) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
+                and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[20m]) > 0
+                and etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} offset 1h
+                unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaWarningFrom}
+            )
+            unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
+              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95 and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
+            unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
+          for: "31m"
+          keep_firing_for: "3m"
+          labels:
+            severity: "warning"
+            source: "etcd"
+        - alert: "EtcdFragmented"
+          annotations:
+            description: "Defragmenting member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} would free {{ $value | humanizePercentage }} of its database file."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
+            summary: "The etcd database is fragmented."
+          expr: |
+            max by (${clusterLabels}, namespace, job, instance, member) (
+              1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[5m]) > ${fragmentedFile}
+              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[5m]) > ${fragmentedInUseBytes}
+            )
+          for: "2h1m"
+          labels:
+            severity: "warning"
+            source: "etcd"
+        - alert: "EtcdCompactionStalled"
+          annotations:
+            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} added {{ $value | humanize }} revisions in the last ${compactionWithin} without a compaction."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
+            summary: "The etcd history is not being compacted."
+          expr: |
+            max by (${clusterLabels}, namespace, job) (
+              etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""} - etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""} offset ${compactionWithin} > ${compactionRevisions}
+              and etcd_debugging_mvcc_compact_revision{${etcdSelector}, via=""} == etcd_debugging_mvcc_compact_revision{${etcdSelector}, via=""} offset ${compactionWithin}
+            )
+          for: "31m"
+          keep_firing_for: "3m"
+          labels:
+            severity: "warning"
+            source: "etcd"
+        - alert: "EtcdDataInconsistent"
+          annotations:
+            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is rejecting writes because of the CORRUPT alarm."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
+            summary: "etcd members have inconsistent data."
+          expr: |
+            sum by (${clusterLabels}, namespace, job) (
+              increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="DataLoss", ${etcdSelector}, via=""}[2m])
+            ) > 0
+          for: "1m"
+          keep_firing_for: "2m"
+          labels:
+            severity: "critical"
+            source: "etcd"
+        - alert: "EtcdRevisionRegressed"
+          annotations:
+            description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} decreased by at least {{ $value | humanize }}, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
+            summary: "The etcd revision has decreased, and clients are missing changes."
+          expr: |
+            max by (${clusterLabels}, namespace, job) (max_over_time(etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""}[1h]))
+            - max by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""}) > 0
+            and on (${clusterLabels}, namespace, job) etcd_server_is_leader{${etcdSelector}, via=""} == 1
+          for: "2m"
+          keep_firing_for: "55m"
+          labels:
+            severity: "critical"
+            source: "etcd"
     - name: "etcdops-etcd"
       rules:
         - alert: "EtcdRequestsFailing"
@@ -314,185 +494,9 @@ sources:
             reason: "series"
             severity: "warning"
             source: "etcd"
-    - name: "etcdops-etcd-direct"
-      rules:
-        - alert: "EtcdQuorumLost"
-          annotations:
-            description: "At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} have no leader or cannot be scraped. Do not restart a running member before you have saved a snapshot from it."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
-            summary: "etcd has lost quorum and all writes are failing."
-          expr: |
-            avg by (${clusterLabels}, namespace, job) (etcd_server_has_leader{${etcdSelector}, via=""} or up{${etcdSelector}, via=""}) <= 0.5
-            and on (${clusterLabels}, namespace, job) max_over_time(up{${etcdSelector}, via=""}[6h]) == 1
-            unless on (${clusterLabels}, namespace, job) (etcd_server_has_leader{${etcdSelector}, via=""} == 1
-              and on (${clusterLabels}, namespace, job, instance, member) etcd_network_active_peers{${etcdSelector}, via=""} == 1)
-          for: "2m30s"
-          keep_firing_for: "3m"
-          labels:
-            severity: "critical"
-            source: "etcd"
-        - alert: "EtcdMemberDown"
-          annotations:
-            description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is down, has no leader, or is restarting repeatedly."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
-            summary: "An etcd member is down, unhealthy, or restarting repeatedly."
-          expr: |
-            group by (${clusterLabels}, namespace, job, instance, member) (
-              avg_over_time(up{${etcdSelector}, via=""}[2m]) <= 0.5
-              or avg_over_time(etcd_server_has_leader{${etcdSelector}, via=""}[2m]) <= 0.5
-              or changes(process_start_time_seconds{${etcdSelector}, via=""}[1h]) >= ${memberOutages} and up{${etcdSelector}, via=""}
-            ) and on (${clusterLabels}, namespace, job) max_over_time(up{${etcdSelector}, via=""}[6h]) == 1
-          for: "5m"
-          keep_firing_for: "4m"
-          labels:
-            severity: "warning"
-            source: "etcd"
-        - alert: "EtcdMemberNotJoined"
-          annotations:
-            description: "Member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is still a learner."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
-            summary: "A new etcd member has not joined the cluster."
-          expr: "max by (${clusterLabels}, namespace, job, instance, member) (last_over_time(etcd_server_is_learner{${etcdSelector}, via=\"\"}[2m])) == 1"
-          for: "32m"
-          labels:
-            severity: "warning"
-            source: "etcd"
-        - alert: "EtcdLeaderChanges"
-          annotations:
-            description: "The leader of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} changed {{ $value }} times in the last 15 minutes. Writes stall during each election."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-            summary: "etcd leader elections are too frequent."
-          expr: |
-            max by (${clusterLabels}, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{${etcdSelector}, via=""}[15m]))) >= ${leaderChangesSeen}
-            unless max by (${clusterLabels}, namespace, job) (round(increase(etcd_server_leader_changes_seen_total{${etcdSelector}, via=""}[15m])))
-              < ${leaderChangesSeen} + sum by (${clusterLabels}, namespace, job) (changes(process_start_time_seconds{${etcdSelector}, via=""}[15m]))
-            unless on (${clusterLabels}) changes(etcdops_endpoint_raft_term{${exporterSelector}}[15m]) > 0
-          for: "5m"
-          keep_firing_for: "1m"
-          labels:
-            severity: "warning"
-            source: "etcd"
-        - alert: "EtcdAlarmNoSpace"
-          annotations:
-            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-            summary: "The etcd database is full and writes are being rejected."
-          expr: |
-            max by (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}) >= 1
-            or max by (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}) > 0.95
-              and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0
-            or max by (${clusterLabels}, namespace, job) (increase(etcd_mvcc_put_total{${etcdSelector}, via=""}[2m])) == 0
-              and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 10
-          for: "1m"
-          keep_firing_for: "30s"
-          labels:
-            severity: "critical"
-            source: "etcd"
-        - alert: "EtcdQuotaLow"
-          annotations:
-            description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ ${quotaCriticalUsed} | humanizePercentage }}, or it is expected to be full within ${quotaCriticalHours} hours."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-            summary: "The etcd database is filling up."
-          expr: |
-            max by (${clusterLabels}, namespace, job, instance, member) (
-              etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > ${quotaCriticalUsed}
-              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} and (
-                predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[10m], ${quotaSurgeMinutes} * 60) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
-                  and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6m]) > 0
-                or (1 + ${quotaCriticalHours}) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h])
-                  - ${quotaCriticalHours} * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
-                  and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 6m)
-              ) unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaCriticalFrom}
-            )
-            unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
-              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95 and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
-            unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
-          for: "11m"
-          keep_firing_for: "3m"
-          labels:
-            severity: "critical"
-            source: "etcd"
-        - alert: "EtcdQuotaLow"
-          annotations:
-            description: "The database of member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ ${quotaWarningUsed} | humanizePercentage }}, or it is expected to be full within ${quotaWarningHours} hours."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-            summary: "The etcd database is filling up."
-          expr: |
-            max by (${clusterLabels}, namespace, job, instance, member) (
-              etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > ${quotaWarningUsed}
-              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
-                and predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6h], ${quotaWarningHours} * 3600) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
-                and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[20m]) > 0
-                and etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} offset 1h
-                unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaWarningFrom}
-            )
-            unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
-              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95 and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
-            unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
-          for: "31m"
-          keep_firing_for: "3m"
-          labels:
-            severity: "warning"
-            source: "etcd"
-        - alert: "EtcdFragmented"
-          annotations:
-            description: "Defragmenting member {{ or $labels.member $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} would free {{ $value | humanizePercentage }} of its database file."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
-            summary: "The etcd database is fragmented."
-          expr: |
-            max by (${clusterLabels}, namespace, job, instance, member) (
-              1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[5m]) > ${fragmentedFile}
-              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[5m]) > ${fragmentedInUseBytes}
-            )
-          for: "2h1m"
-          labels:
-            severity: "warning"
-            source: "etcd"
-        - alert: "EtcdCompactionStalled"
-          annotations:
-            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} added {{ $value | humanize }} revisions in the last ${compactionWithin} without a compaction."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
-            summary: "The etcd history is not being compacted."
-          expr: |
-            max by (${clusterLabels}, namespace, job) (
-              etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""} - etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""} offset ${compactionWithin} > ${compactionRevisions}
-              and etcd_debugging_mvcc_compact_revision{${etcdSelector}, via=""} == etcd_debugging_mvcc_compact_revision{${etcdSelector}, via=""} offset ${compactionWithin}
-            )
-          for: "31m"
-          keep_firing_for: "3m"
-          labels:
-            severity: "warning"
-            source: "etcd"
-        - alert: "EtcdDataInconsistent"
-          annotations:
-            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is rejecting writes because of the CORRUPT alarm."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
-            summary: "etcd members have inconsistent data."
-          expr: |
-            sum by (${clusterLabels}, namespace, job) (
-              increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="DataLoss", ${etcdSelector}, via=""}[2m])
-            ) > 0
-          for: "1m"
-          keep_firing_for: "2m"
-          labels:
-            severity: "critical"
-            source: "etcd"
-        - alert: "EtcdRevisionRegressed"
-          annotations:
-            description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} decreased by at least {{ $value | humanize }}, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
-            summary: "The etcd revision has decreased, and clients are missing changes."
-          expr: |
-            max by (${clusterLabels}, namespace, job) (max_over_time(etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""}[1h]))
-            - max by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_current_revision{${etcdSelector}, via=""}) > 0
-            and on (${clusterLabels}, namespace, job) etcd_server_is_leader{${etcdSelector}, via=""} == 1
-          for: "2m"
-          keep_firing_for: "55m"
-          labels:
-            severity: "critical"
-            source: "etcd"
   exporter:
-    - name: "etcdops-exporter-members"
+    - interval: "${outageInterval}"
+      name: "etcdops-exporter-outages"
       rules:
         - alert: "EtcdQuorumLost"
           annotations:
@@ -514,6 +518,18 @@ sources:
           labels:
             severity: "critical"
             source: "exporter"
+        - alert: "EtcdAlarmNoSpace"
+          annotations:
+            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
+            summary: "The etcd database is full and writes are being rejected."
+          expr: "max by (${clusterLabels}) (etcdops_alarm_active{alarm=\"NOSPACE\", ${exporterSelector}}) == 1"
+          keep_firing_for: "3m"
+          labels:
+            severity: "critical"
+            source: "exporter"
+    - name: "etcdops-exporter-members"
+      rules:
         - alert: "EtcdMemberDown"
           annotations:
             description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is down, has no leader, or is failing repeatedly."
@@ -654,16 +670,6 @@ sources:
             source: "exporter"
     - name: "etcdops-exporter-storage"
       rules:
-        - alert: "EtcdAlarmNoSpace"
-          annotations:
-            description: "Cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-            summary: "The etcd database is full and writes are being rejected."
-          expr: "max by (${clusterLabels}) (etcdops_alarm_active{alarm=\"NOSPACE\", ${exporterSelector}}) == 1"
-          keep_firing_for: "3m"
-          labels:
-            severity: "critical"
-            source: "exporter"
         - alert: "EtcdQuotaLow"
           annotations:
             description: "The database of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster $labels.job \"(unnamed)\" }} is using {{ $value | humanizePercentage }} of its quota. That is above {{ ${quotaCriticalUsed} | humanizePercentage }}, or it is expected to be full within ${quotaCriticalHours} hours."

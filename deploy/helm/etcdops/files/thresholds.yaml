@@ -35,6 +35,7 @@ leaderChanges: 4
 leaderChangesSeen: 3
 memberOutages: 3
 memoryShare: 0.8
+outageInterval: 30s
 proposalsFailed: 5
 quotaCriticalFrom: 0.35
 quotaCriticalHours: 4
