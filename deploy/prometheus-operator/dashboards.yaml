@@ -688,7 +688,7 @@ data:
                 "properties": [
                   {
                     "id": "custom.width",
-                    "value": 215
+                    "value": 230
                   },
                   {
                     "id": "links",
@@ -1594,7 +1594,7 @@ data:
                 "showPoints": "never"
               },
               "min": 0,
-              "noValue": "needs the exporter or the API server",
+              "noValue": "no keys, or no exporter or API server",
               "unit": "short"
             },
             "overrides": [
@@ -2549,7 +2549,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by ($member) (changes(process_start_time_seconds{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[1d]))",
+                  "expr": "max by ($member) (changes(process_start_time_seconds{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"}[1d]) > 0)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -3475,7 +3475,7 @@ data:
                     "showPoints": "never"
                   },
                   "min": 0,
-                  "noValue": "needs the exporter or the API server",
+                  "noValue": "no keys, or no exporter or API server",
                   "unit": "short"
                 },
                 "overrides": [
@@ -5849,7 +5849,7 @@ data:
                 "properties": [
                   {
                     "id": "custom.width",
-                    "value": 215
+                    "value": 230
                   },
                   {
                     "id": "links",
@@ -5873,6 +5873,10 @@ data:
                   "options": "Cluster"
                 },
                 "properties": [
+                  {
+                    "id": "custom.width",
+                    "value": 100
+                  },
                   {
                     "id": "noValue",
                     "value": "-"

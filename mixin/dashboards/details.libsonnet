@@ -190,7 +190,7 @@ function(config, d)
       description='The resources whose key count has risen the most above its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.',
       queries=perResource(newKeys),
       softMax=10,
-      empty='needs the exporter or the API server',
+      empty='no keys, or no exporter or API server',
       width=8,
       height=5,
     ),
@@ -293,7 +293,7 @@ function(config, d)
       description='Leader changes and member restarts in the preceding 24 hours. A member that restarts also sees a new leader.',
       queries=[
         { legend: 'new leaders', expr: 'round(max(increase(etcd_server_leader_changes_seen_total{%(etcd)s}[1d])))' % q },
-        perMember('changes(process_start_time_seconds{%(etcd)s}[1d])', ' restarts'),
+        perMember('changes(process_start_time_seconds{%(etcd)s}[1d]) > 0', ' restarts'),
       ],
       softMax=5,
     ),
@@ -403,7 +403,7 @@ function(config, d)
       title='Keys by resource',
       description='The eight resources with the most keys, regardless of their size. Alert: EtcdKeysFlood.',
       queries=perResource(q.top),
-      empty='needs the exporter or the API server',
+      empty='no keys, or no exporter or API server',
       height=8,
     ),
     d.graph(

@@ -56,7 +56,7 @@ function(config, d)
       width=14,
       height=20,
     ),
-    q.alertTable(q.named(q.withSubject(alerts), ['alertname', 'subject'], nameless=''), height=20, columns=[{ title: 'Cluster', label: 'name' }]),
+    q.alertTable(q.named(q.withSubject(alerts), ['alertname', 'subject'], nameless=''), height=20, columns=[{ title: 'Cluster', label: 'name', width: 100 }]),
     worst('Unhealthy members', 'the most unhealthy members', 'sum by (%(ids)s) ((%(health)s) == bool 0)' % q, 'short', softMax=3, decimals=0),
     worst('Quota used', 'the highest quota usage. The dashed lines are the EtcdQuotaLow thresholds', q.quota, thresholds=q.quotaThresholds),
     worst('Failed requests', "the most failed requests in etcd's own metrics", failed, softMax=0.01),

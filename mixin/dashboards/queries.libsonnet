@@ -165,7 +165,7 @@ function(config, d, scope) config {
   alertTable(expr, height, columns=[]):: d.table(
     title='Alerts',
     description='Firing alerts, followed by pending alerts. Click an alert name to open its runbook.',
-    columns=[{ title: 'State', expr: expr, mappings: alertWords, width: 80 }, { title: 'Alert', label: 'alertname', links: [d.toRunbook], width: 215 }]
+    columns=[{ title: 'State', expr: expr, mappings: alertWords, width: 80 }, { title: 'Alert', label: 'alertname', links: [d.toRunbook], width: 230 }]
             + columns + [{ title: 'Subject', label: 'subject' }],
     sort=[{ field: 'State', desc: true }, { field: 'Alert', desc: false }],
     empty='no alerts, or no rules are loaded',

@@ -113,7 +113,6 @@ function(config, d)
         ||| % q),
       }],
       unit='percentunit',
-      decimals=0,
       softMax=0.2,
       empty='needs the exporter',
       width=24,

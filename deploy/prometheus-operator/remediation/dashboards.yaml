@@ -953,7 +953,6 @@ data:
                 "lineWidth": 2,
                 "showPoints": "never"
               },
-              "decimals": 0,
               "min": 0,
               "noValue": "needs the exporter",
               "unit": "percentunit"
