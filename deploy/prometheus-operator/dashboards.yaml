@@ -2442,7 +2442,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by ($member) ((etcd_disk_wal_fsync_duration_seconds_count{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_disk_wal_fsync_duration_seconds_count{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval)\n- ignoring (le) (etcd_disk_wal_fsync_duration_seconds_bucket{le=\"1.024\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_disk_wal_fsync_duration_seconds_bucket{le=\"1.024\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) > 0)",
+                  "expr": "max by ($member) (etcd_disk_wal_fsync_duration_seconds_count{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - ignoring (le) etcd_disk_wal_fsync_duration_seconds_bucket{le=\"1.024\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})\n- max by ($member) (etcd_disk_wal_fsync_duration_seconds_count{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval - ignoring (le) etcd_disk_wal_fsync_duration_seconds_bucket{le=\"1.024\", cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) > 0",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2455,7 +2455,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by ($member) ((etcd_server_heartbeat_send_failures_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_server_heartbeat_send_failures_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) > 0)",
+                  "expr": "max by ($member) (etcd_server_heartbeat_send_failures_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})\n- max by ($member) (etcd_server_heartbeat_send_failures_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) > 0",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -2468,7 +2468,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max((etcdops_endpoint_raft_term{cluster=\"$exporter_cluster\"} - etcdops_endpoint_raft_term{cluster=\"$exporter_cluster\"} offset $__interval) >= 0)\nor max((etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} - etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) >= 0)",
+                  "expr": "max by () (etcdops_endpoint_raft_term{cluster=\"$exporter_cluster\"})\n- max by () (etcdops_endpoint_raft_term{cluster=\"$exporter_cluster\"} offset $__interval) >= 0\nor max by () (etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"})\n- max by () (etcd_server_leader_changes_seen_total{cluster=\"$cluster_label\", namespace=\"$namespace\", job=\"$job\", job=~\".*etcd\"} offset $__interval) >= 0",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",

@@ -267,21 +267,26 @@ function(config, d)
     traffic('Client traffic out', 'sent to gRPC clients', 'etcd_network_client_grpc_sent_bytes_total'),
   ];
 
+  // The increase of a counter in each step. It aggregates first, because several exporters may see
+  // one event in different steps.
+  local perStep(label, counter) = std.join('\n- ', [
+    'max by (%s) (%s)' % [label, counter % q { offset: offset }]
+    for offset in ['', ' offset $__interval']
+  ]);
+  local stalls = 'etcd_disk_wal_fsync_duration_seconds_count{%(etcd)s}%(offset)s - ignoring (le) etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024", %(etcd)s}%(offset)s';
+
   local raft = [
     d.graph(
       title='Stalls and elections',
       description='WAL fsyncs that took over 1.024 s, heartbeats that the leader sent late, and elections. If stalls precede the elections, the disk of that member is the cause. Late heartbeats without stalls suggest a lack of CPU. With the exporter, failed elections count too. Alerts: EtcdDiskSlow, EtcdLeaderChanges.',
       queries=[
-        perMember('%s\n- ignoring (le) %s > 0' % [
-          q.perStep('etcd_disk_wal_fsync_duration_seconds_count{%(etcd)s}' % q),
-          q.perStep('etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024", %(etcd)s}' % q),
-        ], ' fsync stalls'),
-        perMember(q.perStep('etcd_server_heartbeat_send_failures_total{%(etcd)s}' % q) + ' > 0', ' missed heartbeats'),
+        { legend: '{{$member}} fsync stalls', expr: perStep('$member', stalls) + ' > 0' },
+        { legend: '{{$member}} missed heartbeats', expr: perStep('$member', 'etcd_server_heartbeat_send_failures_total{%(etcd)s}%(offset)s') + ' > 0' },
         {
           legend: 'elections',
-          expr: 'max(%s >= 0)\nor max(%s >= 0)' % [
-            q.perStep('etcdops_endpoint_raft_term{%(exporter)s}' % q),
-            q.perStep('etcd_server_leader_changes_seen_total{%(etcd)s}' % q),
+          expr: '%s >= 0\nor %s >= 0' % [
+            perStep('', 'etcdops_endpoint_raft_term{%(exporter)s}%(offset)s'),
+            perStep('', 'etcd_server_leader_changes_seen_total{%(etcd)s}%(offset)s'),
           ],
         },
       ],

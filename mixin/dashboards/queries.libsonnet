@@ -41,10 +41,6 @@ function(config, d, scope) config {
     and topk(8, max_over_time((%(expr)s)[$__range:$__interval] @ end()))
   ||| % indented(expr),
 
-  // The increase of a counter in each step. increase() would extrapolate, and would count an event
-  // in several steps.
-  perStep(series):: '(%s - %s offset $__interval)' % [series, series],
-
   // The clusters that had an exporter or etcd targets during the time range.
   clusters: |||
     group by (%(cluster)s) (

@@ -81,7 +81,8 @@ function(config, d)
       description='Number of runs by outcome. A planned run is a dry run that changed nothing. Alert: EtcdRemediationFailed.',
       queries=[{
         legend: '{{%(clusterLabel)s}} {{action}} {{outcome}}' % q,
-        expr: 'sum by (%s, action, outcome) (%s > 0)' % [config.clusterLabel, q.perStep(metric('runs_total'))],
+        // increase() would extrapolate, and would count a run in several steps.
+        expr: 'sum by (%(clusterLabel)s, action, outcome) (%(runs)s - %(runs)s offset $__interval > 0)' % q { runs: metric('runs_total') },
       }],
       empty='no runs',
     ) + d.bars({

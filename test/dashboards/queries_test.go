@@ -402,6 +402,16 @@ func TestPanels(t *testing.T) {
 			want: result{"{}": 1},
 		},
 		{
+			name:  "an election does not count again when another exporter sees it",
+			panel: "Stalls and elections",
+			query: 2,
+			input: input{
+				`etcdops_endpoint_raft_term{cluster="prod", instance="a"}`: "7x3 8 8",
+				`etcdops_endpoint_raft_term{cluster="prod", instance="b"}`: "7x4 8",
+			},
+			want: result{"{}": 0},
+		},
+		{
 			name:  "dead endpoints keep their names",
 			panel: "Endpoints",
 			input: input{

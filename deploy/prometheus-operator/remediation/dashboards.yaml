@@ -844,7 +844,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (cluster, action, outcome) ((etcdops_remediation_runs_total{cluster=~\"$clusters\"} - etcdops_remediation_runs_total{cluster=~\"$clusters\"} offset $__interval) > 0)",
+              "expr": "sum by (cluster, action, outcome) (etcdops_remediation_runs_total{cluster=~\"$clusters\"} - etcdops_remediation_runs_total{cluster=~\"$clusters\"} offset $__interval > 0)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
