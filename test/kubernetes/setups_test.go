@@ -290,6 +290,12 @@ func (s *site) awaitFullFromSize() {
 
 // loseMember kills one of the three members. Operators must get one EtcdMemberDown and no EtcdQuorumLost.
 func (s *site) loseMember() {
+	for _, st := range s.setups {
+		if alerts := st.received()["EtcdMemberDown"]; alerts != nil {
+			s.t.Fatalf("%s: while all members were running, operators have received %v", st.name, alerts)
+		}
+	}
+
 	must(s.t, s.world.lab.Member(lostMember).Kill())
 	s.memberIsLost.Store(true)
 
@@ -370,9 +376,11 @@ func (s *setup) checkNoDuplicates(t *testing.T) {
 	received := s.received()
 	t.Log(s.name+": operators have received", slices.Sorted(maps.Keys(received)))
 
-	// A remediator in dry-run mode reports that it does not end the outage.
-	expected := []string{"EtcdAlarmNoSpace", "EtcdCompactionStalled", "EtcdMemberDown", "EtcdQuorumLost", "EtcdRemediationBlocked"}
+	expected := []string{"EtcdAlarmNoSpace", "EtcdMemberDown", "EtcdQuorumLost"}
 	switch {
+	case s.remediator:
+		// A dry run does not end the outage, and it fails if a member is killed in the middle of it.
+		expected = append(expected, "EtcdCompactionStalled", "EtcdRemediationBlocked", "EtcdRemediationFailed")
 	case s.apiServerOnly:
 		expected = []string{"EtcdRequestsFailing"}
 	case s.sizeOnly && received["EtcdAlarmNoSpace"] == nil:
