@@ -9,11 +9,11 @@ groups:
           summary: "The etcd database is filling up."
         expr: |
           max by (cluster) (
-            apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592 > 0.9
+            last_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[2m]) / 8589934592 > 0.9
             or apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592 and (
-              predict_linear(apiserver_storage_size_bytes{job=~".*apiservers?"}[10m], 50 * 60) > 8589934592
+              predict_linear(apiserver_storage_size_bytes{job=~".*apiservers?"}[10m], 50 * 60) > 8589934592  # a surge
                 and delta(apiserver_storage_size_bytes{job=~".*apiservers?"}[6m]) > 0
-              or (1 + 4) * max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h])
+              or (1 + 4) * max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h])  # the trend of hourly peaks
                 - 4 * max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h] offset 1h) > 8589934592
                 and max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[6m]) > max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h] offset 6m)
             ) unless apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592 < 0.35
@@ -30,7 +30,7 @@ groups:
           summary: "The etcd database is filling up."
         expr: |
           max by (cluster) (
-            apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592 > 0.75
+            last_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[2m]) / 8589934592 > 0.75
             or apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592
               and predict_linear(apiserver_storage_size_bytes{job=~".*apiservers?"}[6h], 24 * 3600) > 8589934592
               and delta(apiserver_storage_size_bytes{job=~".*apiservers?"}[20m]) > 0

@@ -84,17 +84,18 @@ groups:
           summary: "The etcd database is filling up."
         expr: |
           max by (cluster, namespace, job, instance, member) (
-            etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.9
+            last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[2m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd", via=""}[2m]) > 0.9
             or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} and (
-              predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[10m], 50 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
+              predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[10m], 50 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}  # a surge
                 and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6m]) > 0
-              or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])
+              or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])  # the trend of hourly peaks
                 - 4 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
                 and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
             ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.35
           )
           unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
-            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
+              and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
           unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "11m"
         keep_firing_for: "3m"
@@ -108,7 +109,7 @@ groups:
           summary: "The etcd database is filling up."
         expr: |
           max by (cluster, namespace, job, instance, member) (
-            etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.75
+            last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[2m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd", via=""}[2m]) > 0.75
             or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
               and predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6h], 24 * 3600) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
               and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[20m]) > 0
@@ -116,7 +117,8 @@ groups:
               unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.3
           )
           unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
-            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
+              and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
           unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "31m"
         keep_firing_for: "3m"
@@ -225,7 +227,7 @@ groups:
         expr: |
           max by (cluster, namespace, job, instance, member) (
             histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant", job=~".*etcd"}[5m])) > 0.15
-            or 0 * (increase(etcd_server_slow_apply_total{job=~".*etcd"}[5m])
+            or 0 * (increase(etcd_server_slow_apply_total{job=~".*etcd"}[5m])  # many, and a large share, with the value 0
               + increase(etcd_server_slow_read_indexes_total{job=~".*etcd"}[5m]) > 20
               > 0.05 * (increase(etcd_mvcc_range_total{job=~".*etcd"}[5m])
                 + increase(etcd_server_proposals_applied_total{job=~".*etcd"}[5m])))
@@ -280,7 +282,7 @@ groups:
             histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd"}[5m])) > 0.5
             or histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd"}[5m])) > 0.13
             or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~".*etcd"}[5m])) > 0.25
-            or 0 * (round(increase(etcd_disk_wal_fsync_duration_seconds_count{job=~".*etcd"}[45m])
+            or 0 * (round(increase(etcd_disk_wal_fsync_duration_seconds_count{job=~".*etcd"}[45m])  # rare stalls, with the value 0
               - ignoring (le) increase(etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024", job=~".*etcd"}[45m])) >= 3)
           )
         for: "10m"
@@ -327,8 +329,8 @@ groups:
           summary: "etcd has too many watchers, or too many slow ones."
         expr: |
           sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"}) > 10000
-            > 1.002 * sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 10m)
-            > 1.5 * (sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 1d)
+            > 1.002 * sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 10m)  # and still growing
+            > 1.5 * (sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 1d)  # and far more than yesterday
               or sum by (cluster, namespace, job) (min_over_time(etcd_debugging_mvcc_watcher_total{job=~".*etcd"}[1h])))
           or max by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"}) > 1000000
         for: "20m"

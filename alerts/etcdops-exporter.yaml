@@ -11,11 +11,11 @@ groups:
         expr: |
           (
             max by (cluster) (etcdops_cluster_has_quorum) == 0
-            or count by (cluster) (
+            or count by (cluster) (  # no exporter sees the whole outage
               max by (cluster, member) (etcdops_member_healthy or 0 * etcdops_endpoint_failure{reason="dns"}) == 0
             ) >= max by (cluster) (etcdops_cluster_members{role="voter"}) / 2
               and on (cluster) etcdops_member_healthy == 0
-            or max by (cluster) (etcdops_endpoint_up) == 0
+            or max by (cluster) (etcdops_endpoint_up) == 0  # no member has ever responded
               unless on (cluster) (etcdops_cluster_members or etcdops_exporter_problem{url!=""})
           ) unless on (cluster) etcdops_cluster_has_quorum == 1
         for: "90s"
@@ -42,7 +42,8 @@ groups:
           summary: "An etcd member is down, unhealthy, or restarting repeatedly."
         expr: |
           max by (cluster, member) (avg_over_time(etcdops_member_healthy{member!=""}[2m])) <= 0.5
-          or min by (cluster, member) (changes(etcdops_member_healthy[1h]) and etcdops_member_healthy) >= 2 * 3
+          or quantile by (cluster, member) (0.5,
+            changes(etcdops_member_healthy[1h]) and etcdops_member_healthy) >= 2 * 3
         for: "4m"
         keep_firing_for: "5m"
         labels:
@@ -81,7 +82,8 @@ groups:
           summary: "etcd members have inconsistent data."
         expr: |
           group by (cluster, member) (etcdops_alarm_active{alarm="CORRUPT"} == 1 or etcdops_member_diverged_revisions > 0)
-          or on (cluster) min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+          or on (cluster) min by (cluster) (
+            etcdops_cluster_hash_consistent or on (cluster) last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
         keep_firing_for: "5m"
         labels:
           severity: "critical"
@@ -149,7 +151,8 @@ groups:
         expr: |
           min by (cluster, role, url, subject) (
             etcdops_certificate_not_after_timestamp_seconds - time() < 7 * 86400
-            < 0.1 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
+            and etcdops_certificate_not_after_timestamp_seconds - time()
+              < 0.1 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
           )
         for: "5m"
         keep_firing_for: "5m"
@@ -166,7 +169,8 @@ groups:
             (
               etcdops_certificate_not_after_timestamp_seconds - time() < 30 * 86400
               or etcdops_certificate_not_after_timestamp_seconds{role="issuer"} - time() < 180 * 86400
-            ) < 0.2 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
+            ) and etcdops_certificate_not_after_timestamp_seconds - time()
+              < 0.2 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
           )
         for: "5m"
         keep_firing_for: "5m"
@@ -182,11 +186,11 @@ groups:
           summary: "The etcd database is filling up."
         expr: |
           max by (cluster, member) (
-            etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes > 0.9
+            last_over_time(etcdops_endpoint_db_size_bytes[2m]) / last_over_time(etcdops_endpoint_db_quota_bytes[2m]) > 0.9
             or etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes and (
-              predict_linear(etcdops_endpoint_db_size_bytes[10m], 50 * 60) > etcdops_endpoint_db_quota_bytes
+              predict_linear(etcdops_endpoint_db_size_bytes[10m], 50 * 60) > etcdops_endpoint_db_quota_bytes  # a surge
                 and delta(etcdops_endpoint_db_size_bytes[6m]) > 0
-              or (1 + 4) * max_over_time(etcdops_endpoint_db_in_use_bytes[1h])
+              or (1 + 4) * max_over_time(etcdops_endpoint_db_in_use_bytes[1h])  # the trend of hourly peaks
                 - 4 * max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 1h) > etcdops_endpoint_db_quota_bytes
                 and max_over_time(etcdops_endpoint_db_in_use_bytes[6m]) > max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 6m)
             ) unless etcdops_endpoint_db_in_use_bytes / etcdops_endpoint_db_quota_bytes < 0.35
@@ -204,7 +208,7 @@ groups:
           summary: "The etcd database is filling up."
         expr: |
           max by (cluster, member) (
-            etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes > 0.75
+            last_over_time(etcdops_endpoint_db_size_bytes[2m]) / last_over_time(etcdops_endpoint_db_quota_bytes[2m]) > 0.75
             or etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes
               and predict_linear(etcdops_endpoint_db_size_bytes[6h], 24 * 3600) > etcdops_endpoint_db_quota_bytes
               and delta(etcdops_endpoint_db_size_bytes[20m]) > 0
@@ -254,11 +258,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
           summary: "The etcd key count is unusually high."
         expr: |
-          max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 20000
+          max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 20000  # and far more than yesterday
             unless max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"})
               <= 3 * max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"} offset 1d)
             and on (cluster) etcdops_keyspace_group_keys{prefix!~".+/events/"} offset 1d
-          or max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 100000
+          or max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 100000  # and too many for the pods
             unless max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"})
               <= ignoring (group) group_left 5 * max by (cluster) (etcdops_keyspace_group_keys{group="pods"})
         for: "15m"
@@ -352,7 +356,7 @@ groups:
         expr: |
           max by (cluster) (up{job=~"etcd_cluster|.*etcd[-_]exporter", cluster!=""}) == 0
           or group by (cluster, instance) (up{job=~"etcd_cluster|.*etcd[-_]exporter"} == 0 unless on (instance) up{job=~"etcd_cluster|.*etcd[-_]exporter", cluster!=""})
-          or group by (cluster) (
+          or group by (cluster) (  # the targets have disappeared
             last_over_time(etcdops_endpoint_up[1h])
             unless on (cluster) (etcdops_endpoint_up or up{job=~"etcd_cluster|.*etcd[-_]exporter"})
             unless on (instance) up{job=~"etcd_cluster|.*etcd[-_]exporter"}

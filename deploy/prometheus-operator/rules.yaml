@@ -21,11 +21,11 @@ spec:
           expr: |
             (
               max by (cluster) (etcdops_cluster_has_quorum) == 0
-              or count by (cluster) (
+              or count by (cluster) (  # no exporter sees the whole outage
                 max by (cluster, member) (etcdops_member_healthy or 0 * etcdops_endpoint_failure{reason="dns"}) == 0
               ) >= max by (cluster) (etcdops_cluster_members{role="voter"}) / 2
                 and on (cluster) etcdops_member_healthy == 0
-              or max by (cluster) (etcdops_endpoint_up) == 0
+              or max by (cluster) (etcdops_endpoint_up) == 0  # no member has ever responded
                 unless on (cluster) (etcdops_cluster_members or etcdops_exporter_problem{url!=""})
             ) unless on (cluster) etcdops_cluster_has_quorum == 1
           for: "90s"
@@ -54,7 +54,8 @@ spec:
             summary: "An etcd member is down, unhealthy, or restarting repeatedly."
           expr: |
             max by (cluster, member) (avg_over_time(etcdops_member_healthy{member!=""}[2m])) <= 0.5
-            or min by (cluster, member) (changes(etcdops_member_healthy[1h]) and etcdops_member_healthy) >= 2 * 3
+            or quantile by (cluster, member) (0.5,
+              changes(etcdops_member_healthy[1h]) and etcdops_member_healthy) >= 2 * 3
           for: "4m"
           keep_firing_for: "5m"
           labels:
@@ -96,7 +97,8 @@ spec:
             summary: "etcd members have inconsistent data."
           expr: |
             group by (cluster, member) (etcdops_alarm_active{alarm="CORRUPT"} == 1 or etcdops_member_diverged_revisions > 0)
-            or on (cluster) min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+            or on (cluster) min by (cluster) (
+              etcdops_cluster_hash_consistent or on (cluster) last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
           keep_firing_for: "5m"
           labels:
             namespace: "etcdops"
@@ -169,7 +171,8 @@ spec:
           expr: |
             min by (cluster, role, url, subject) (
               etcdops_certificate_not_after_timestamp_seconds - time() < 7 * 86400
-              < 0.1 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
+              and etcdops_certificate_not_after_timestamp_seconds - time()
+                < 0.1 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
             )
           for: "5m"
           keep_firing_for: "5m"
@@ -187,7 +190,8 @@ spec:
               (
                 etcdops_certificate_not_after_timestamp_seconds - time() < 30 * 86400
                 or etcdops_certificate_not_after_timestamp_seconds{role="issuer"} - time() < 180 * 86400
-              ) < 0.2 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
+              ) and etcdops_certificate_not_after_timestamp_seconds - time()
+                < 0.2 * (etcdops_certificate_not_after_timestamp_seconds - etcdops_certificate_not_before_timestamp_seconds)
             )
           for: "5m"
           keep_firing_for: "5m"
@@ -204,11 +208,11 @@ spec:
             summary: "The etcd database is filling up."
           expr: |
             max by (cluster, member) (
-              etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes > 0.9
+              last_over_time(etcdops_endpoint_db_size_bytes[2m]) / last_over_time(etcdops_endpoint_db_quota_bytes[2m]) > 0.9
               or etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes and (
-                predict_linear(etcdops_endpoint_db_size_bytes[10m], 50 * 60) > etcdops_endpoint_db_quota_bytes
+                predict_linear(etcdops_endpoint_db_size_bytes[10m], 50 * 60) > etcdops_endpoint_db_quota_bytes  # a surge
                   and delta(etcdops_endpoint_db_size_bytes[6m]) > 0
-                or (1 + 4) * max_over_time(etcdops_endpoint_db_in_use_bytes[1h])
+                or (1 + 4) * max_over_time(etcdops_endpoint_db_in_use_bytes[1h])  # the trend of hourly peaks
                   - 4 * max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 1h) > etcdops_endpoint_db_quota_bytes
                   and max_over_time(etcdops_endpoint_db_in_use_bytes[6m]) > max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 6m)
               ) unless etcdops_endpoint_db_in_use_bytes / etcdops_endpoint_db_quota_bytes < 0.35
@@ -227,7 +231,7 @@ spec:
             summary: "The etcd database is filling up."
           expr: |
             max by (cluster, member) (
-              etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes > 0.75
+              last_over_time(etcdops_endpoint_db_size_bytes[2m]) / last_over_time(etcdops_endpoint_db_quota_bytes[2m]) > 0.75
               or etcdops_endpoint_db_size_bytes / etcdops_endpoint_db_quota_bytes
                 and predict_linear(etcdops_endpoint_db_size_bytes[6h], 24 * 3600) > etcdops_endpoint_db_quota_bytes
                 and delta(etcdops_endpoint_db_size_bytes[20m]) > 0
@@ -280,11 +284,11 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
             summary: "The etcd key count is unusually high."
           expr: |
-            max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 20000
+            max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 20000  # and far more than yesterday
               unless max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"})
                 <= 3 * max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"} offset 1d)
               and on (cluster) etcdops_keyspace_group_keys{prefix!~".+/events/"} offset 1d
-            or max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 100000
+            or max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"}) > 100000  # and too many for the pods
               unless max by (cluster, group) (etcdops_keyspace_group_keys{prefix!~".+/events/"})
                 <= ignoring (group) group_left 5 * max by (cluster) (etcdops_keyspace_group_keys{group="pods"})
           for: "15m"
@@ -384,7 +388,7 @@ spec:
           expr: |
             max by (cluster) (up{job=~"etcd_cluster|.*etcd[-_]exporter", cluster!=""}) == 0
             or group by (cluster, instance) (up{job=~"etcd_cluster|.*etcd[-_]exporter"} == 0 unless on (instance) up{job=~"etcd_cluster|.*etcd[-_]exporter", cluster!=""})
-            or group by (cluster) (
+            or group by (cluster) (  # the targets have disappeared
               last_over_time(etcdops_endpoint_up[1h])
               unless on (cluster) (etcdops_endpoint_up or up{job=~"etcd_cluster|.*etcd[-_]exporter"})
               unless on (instance) up{job=~"etcd_cluster|.*etcd[-_]exporter"}
@@ -523,17 +527,18 @@ spec:
             summary: "The etcd database is filling up."
           expr: |
             max by (cluster, namespace, job, instance, member) (
-              etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.9
+              last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[2m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd", via=""}[2m]) > 0.9
               or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} and (
-                predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[10m], 50 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
+                predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[10m], 50 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}  # a surge
                   and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6m]) > 0
-                or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])
+                or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])  # the trend of hourly peaks
                   - 4 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
                   and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
               ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.35
             )
             unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
-              or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+              or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
+                and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
             unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
           for: "11m"
           keep_firing_for: "3m"
@@ -547,7 +552,7 @@ spec:
             summary: "The etcd database is filling up."
           expr: |
             max by (cluster, namespace, job, instance, member) (
-              etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.75
+              last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[2m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd", via=""}[2m]) > 0.75
               or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
                 and predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[6h], 24 * 3600) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
                 and delta(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""}[20m]) > 0
@@ -555,7 +560,8 @@ spec:
                 unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.3
             )
             unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
-              or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95 and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
+              or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95
+                and on (cluster, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", job=~".*etcd", via=""}[2m]) > 0)
             unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
           for: "31m"
           keep_firing_for: "3m"
@@ -664,7 +670,7 @@ spec:
           expr: |
             max by (cluster, namespace, job, instance, member) (
               histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant", job=~".*etcd"}[5m])) > 0.15
-              or 0 * (increase(etcd_server_slow_apply_total{job=~".*etcd"}[5m])
+              or 0 * (increase(etcd_server_slow_apply_total{job=~".*etcd"}[5m])  # many, and a large share, with the value 0
                 + increase(etcd_server_slow_read_indexes_total{job=~".*etcd"}[5m]) > 20
                 > 0.05 * (increase(etcd_mvcc_range_total{job=~".*etcd"}[5m])
                   + increase(etcd_server_proposals_applied_total{job=~".*etcd"}[5m])))
@@ -719,7 +725,7 @@ spec:
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd"}[5m])) > 0.5
               or histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd"}[5m])) > 0.13
               or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~".*etcd"}[5m])) > 0.25
-              or 0 * (round(increase(etcd_disk_wal_fsync_duration_seconds_count{job=~".*etcd"}[45m])
+              or 0 * (round(increase(etcd_disk_wal_fsync_duration_seconds_count{job=~".*etcd"}[45m])  # rare stalls, with the value 0
                 - ignoring (le) increase(etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024", job=~".*etcd"}[45m])) >= 3)
             )
           for: "10m"
@@ -766,8 +772,8 @@ spec:
             summary: "etcd has too many watchers, or too many slow ones."
           expr: |
             sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"}) > 10000
-              > 1.002 * sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 10m)
-              > 1.5 * (sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 1d)
+              > 1.002 * sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 10m)  # and still growing
+              > 1.5 * (sum by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"} offset 1d)  # and far more than yesterday
                 or sum by (cluster, namespace, job) (min_over_time(etcd_debugging_mvcc_watcher_total{job=~".*etcd"}[1h])))
             or max by (cluster, namespace, job) (etcd_debugging_mvcc_watcher_total{job=~".*etcd"}) > 1000000
           for: "20m"

@@ -18,6 +18,7 @@ function(config)
   local quota = quotaLow(config, fields {
     inUse: self.size,
     quota: config.apiserverQuotaBytes,
+    lastQuota: self.quota,
     labels: config.cluster,
     database: 'With the configured apiserverQuotaBytes, the database of cluster %(clusterName)s' % config,
     unlessFull: '',

@@ -62,7 +62,7 @@ local requests(config) =
       expr: |||
         max by (%(etcdMember)s) (
           histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{%(methods)s, %(etcdSelector)s}[5m])) > %(requestSlow)s
-          or 0 * (increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])
+          or 0 * (increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])  # many, and a large share, with the value 0
             + increase(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[5m]) > %(slowRequestsLeast)s
             > %(slowRequestsShare)s * (increase(etcd_mvcc_range_total{%(etcdSelector)s}[5m])
               + increase(etcd_server_proposals_applied_total{%(etcdSelector)s}[5m])))
@@ -140,7 +140,7 @@ local resources(config) =
           histogram_quantile(0.99, rate(%(fsync)s_bucket{%(etcdSelector)s}[5m])) > %(fsyncSlow)s
           or histogram_quantile(0.5, rate(%(fsync)s_bucket{%(etcdSelector)s}[5m])) > %(typicalFsyncSlow)s
           or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{%(etcdSelector)s}[5m])) > %(commitSlow)s
-          or 0 * (round(increase(%(fsync)s_count{%(etcdSelector)s}[45m])
+          or 0 * (round(increase(%(fsync)s_count{%(etcdSelector)s}[45m])  # rare stalls, with the value 0
             - ignoring (le) increase(%(fsync)s_bucket{le="1.024", %(etcdSelector)s}[45m])) >= %(fsyncStalls)s)
         )
       ||| % fields,
@@ -196,8 +196,8 @@ local resources(config) =
       alert: 'EtcdWatchersHigh',
       expr: |||
         sum by (%(etcdCluster)s) (%(watchers)s) > %(watchersLeast)s
-          > 1.002 * sum by (%(etcdCluster)s) (%(watchers)s offset 10m)
-          > %(watchersFactor)s * (sum by (%(etcdCluster)s) (%(watchers)s offset 1d)
+          > 1.002 * sum by (%(etcdCluster)s) (%(watchers)s offset 10m)  # and still growing
+          > %(watchersFactor)s * (sum by (%(etcdCluster)s) (%(watchers)s offset 1d)  # and far more than yesterday
             or sum by (%(etcdCluster)s) (min_over_time(%(watchers)s[1h])))
         or max by (%(etcdCluster)s) (%(watchers)s) > %(watchersMost)s
       ||| % fields,
@@ -275,12 +275,14 @@ local directGroups(config) =
     andJobHasWorked: 'and on (%(etcdCluster)s) max_over_time(%(up)s[6h]) == 1' % self,
   };
   local quota = quotaLow(config, fields {
+    lastQuota: if config.etcdQuotaBytes == '0' then 'last_over_time(%(quota)s[2m])' % fields else fields.quota,
     labels: config.etcdMember,
     database: 'The database of member %(memberName)s of cluster %(clusterName)s' % config,
     // If clients stop writing, only the exporter still sees the alarm.
     unlessFull: |||
       unless on (%(etcdCluster)s) (%(size)s / %(quota)s >= 1
-        or %(size)s / %(quota)s > 0.95 and on (%(etcdCluster)s) %(rejected)s > 0)
+        or %(size)s / %(quota)s > 0.95
+          and on (%(etcdCluster)s) %(rejected)s > 0)
       unless on (%(cluster)s) etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s} == 1
     ||| % fields,
   });

@@ -11,11 +11,11 @@ local outages(config) = [
     expr: |||
       (
         max by (%(cluster)s) (etcdops_cluster_has_quorum{%(exporterSelector)s}) == 0
-        or count by (%(cluster)s) (
+        or count by (%(cluster)s) (  # no exporter sees the whole outage
           max by (%(cluster)s, member) (etcdops_member_healthy{%(exporterSelector)s} or 0 * etcdops_endpoint_failure{reason="dns", %(exporterSelector)s}) == 0
         ) >= max by (%(cluster)s) (etcdops_cluster_members{role="voter", %(exporterSelector)s}) / 2
           and on (%(cluster)s) etcdops_member_healthy{%(exporterSelector)s} == 0
-        or max by (%(cluster)s) (etcdops_endpoint_up{%(exporterSelector)s}) == 0
+        or max by (%(cluster)s) (etcdops_endpoint_up{%(exporterSelector)s}) == 0  # no member has ever responded
           unless on (%(cluster)s) (etcdops_cluster_members{%(exporterSelector)s} or etcdops_exporter_problem{url!="", %(exporterSelector)s})
       ) unless on (%(cluster)s) etcdops_cluster_has_quorum{%(exporterSelector)s} == 1
     ||| % config,
@@ -48,11 +48,13 @@ local outages(config) = [
 local members(config) = [
   {
     // The average keeps one good sample from hiding a crash loop, and the second clause catches a member
-    // that is up most of the time. A member without a name is left to EtcdMemberNotJoined.
+    // that is up most of the time. It takes the median because an exporter misses its own node's outages. A
+    // member without a name is left to EtcdMemberNotJoined.
     alert: 'EtcdMemberDown',
     expr: |||
       max by (%(cluster)s, member) (avg_over_time(etcdops_member_healthy{member!="", %(exporterSelector)s}[2m])) <= 0.5
-      or min by (%(cluster)s, member) (changes(etcdops_member_healthy{%(exporterSelector)s}[1h]) and etcdops_member_healthy{%(exporterSelector)s}) >= 2 * %(memberOutages)s
+      or quantile by (%(cluster)s, member) (0.5,
+        changes(etcdops_member_healthy{%(exporterSelector)s}[1h]) and etcdops_member_healthy{%(exporterSelector)s}) >= 2 * %(memberOutages)s
     ||| % config,
     'for': '4m',
     keep_firing_for: '5m',
@@ -86,11 +88,12 @@ local members(config) = [
     },
   },
   {
-    // A hash comparison can be inconclusive, so the last result counts for an hour.
+    // A hash comparison can be inconclusive, so the last result counts for an hour or until there is a new one.
     alert: 'EtcdDataInconsistent',
     expr: |||
       group by (%(cluster)s, member) (etcdops_alarm_active{alarm="CORRUPT", %(exporterSelector)s} == 1 or etcdops_member_diverged_revisions{%(exporterSelector)s} > 0)
-      or on (%(cluster)s) min by (%(cluster)s) (last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])) == 0
+      or on (%(cluster)s) min by (%(cluster)s) (
+        etcdops_cluster_hash_consistent{%(exporterSelector)s} or on (%(cluster)s) last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])) == 0
     ||| % config,
     keep_firing_for: '5m',
     labels: { severity: 'critical' },
@@ -181,7 +184,8 @@ local certificates(config) =
       expr: |||
         min by (%(cluster)s, role, url, subject) (
           %(notAfter)s - time() < %(certificateCriticalDays)s * 86400
-          < %(certificateCriticalShare)s * (%(notAfter)s - %(notBefore)s)
+          and %(notAfter)s - time()
+            < %(certificateCriticalShare)s * (%(notAfter)s - %(notBefore)s)
         )
       ||| % fields,
       labels: { severity: 'critical' },
@@ -192,7 +196,8 @@ local certificates(config) =
           (
             %(notAfter)s - time() < %(certificateWarningDays)s * 86400
             or etcdops_certificate_not_after_timestamp_seconds{role="issuer", %(exporterSelector)s} - time() < %(caWarningDays)s * 86400
-          ) < %(certificateWarningShare)s * (%(notAfter)s - %(notBefore)s)
+          ) and %(notAfter)s - time()
+            < %(certificateWarningShare)s * (%(notAfter)s - %(notBefore)s)
         )
       ||| % fields,
       labels: { severity: 'warning' },
@@ -209,6 +214,7 @@ local space(config) =
     reserve: 'clamp(%(diskReserveShare)s * etcdops_endpoint_disk_size_bytes{%(exporterSelector)s}, %(diskReserveMinBytes)s, %(diskReserveMaxBytes)s)' % config,
   };
   local quota = quotaLow(config, fields {
+    lastQuota: 'last_over_time(%(quota)s[2m])' % fields,
     labels: '%(cluster)s, member' % config,
     database: 'The database of member {{ $labels.member }} of cluster %(clusterName)s' % config,
     unlessFull: 'unless on (%(cluster)s) etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s} == 1\n' % config,
@@ -254,11 +260,11 @@ local space(config) =
       // A group that did not exist a day ago counts as multiplied, if the cluster was monitored then.
       alert: 'EtcdKeysFlood',
       expr: |||
-        max by (%(cluster)s, group) (%(keys)s) > %(floodKeysLeast)s
+        max by (%(cluster)s, group) (%(keys)s) > %(floodKeysLeast)s  # and far more than yesterday
           unless max by (%(cluster)s, group) (%(keys)s)
             <= %(floodFactor)s * max by (%(cluster)s, group) (%(keys)s offset 1d)
           and on (%(cluster)s) %(keys)s offset 1d
-        or max by (%(cluster)s, group) (%(keys)s) > %(floodKeys)s
+        or max by (%(cluster)s, group) (%(keys)s) > %(floodKeys)s  # and too many for the pods
           unless max by (%(cluster)s, group) (%(keys)s)
             <= ignoring (group) group_left %(floodKeysPerPod)s * max by (%(cluster)s) (etcdops_keyspace_group_keys{group="pods", %(exporterSelector)s})
       ||| % fields,
@@ -373,7 +379,7 @@ local monitoring(config) =
       expr: |||
         max by (%(cluster)s) (%(clusterUp)s) == 0
         or group by (%(cluster)s, instance) (%(up)s == 0 unless on (instance) %(clusterUp)s)
-        or group by (%(cluster)s) (
+        or group by (%(cluster)s) (  # the targets have disappeared
           last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[1h])
           unless on (%(cluster)s) (etcdops_endpoint_up{%(exporterSelector)s} or %(up)s)
           unless on (instance) %(up)s

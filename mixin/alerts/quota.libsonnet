@@ -1,6 +1,7 @@
 // EtcdQuotaLow, which is the same for every source. The value is the used fraction of the quota.
 // `source` has these fields:
 //   size, inUse, quota  expressions in bytes
+//   lastQuota           the quota even if the last scrape failed, which must not restart the timer
 //   labels              the labels to aggregate by
 //   database            what to call the database in the description
 //   unlessFull          a clause that ends the alert when EtcdAlarmNoSpace takes over
@@ -18,11 +19,11 @@ function(config, source) {
     alert: 'EtcdQuotaLow',
     expr: |||
       max by (%(labels)s) (
-        %(size)s / %(quota)s > %(quotaCriticalUsed)s
+        last_over_time(%(size)s[2m]) / %(lastQuota)s > %(quotaCriticalUsed)s
         or %(size)s / %(quota)s and (
-          predict_linear(%(size)s[10m], %(quotaSurgeMinutes)s * 60) > %(quota)s
+          predict_linear(%(size)s[10m], %(quotaSurgeMinutes)s * 60) > %(quota)s  # a surge
             and delta(%(size)s[6m]) > 0
-          or (1 + %(quotaCriticalHours)s) * max_over_time(%(inUse)s[1h])
+          or (1 + %(quotaCriticalHours)s) * max_over_time(%(inUse)s[1h])  # the trend of hourly peaks
             - %(quotaCriticalHours)s * max_over_time(%(inUse)s[1h] offset 1h) > %(quota)s
             and max_over_time(%(inUse)s[6m]) > max_over_time(%(inUse)s[1h] offset 6m)
         ) unless %(inUse)s / %(quota)s < %(quotaCriticalFrom)s
@@ -39,7 +40,7 @@ function(config, source) {
     alert: 'EtcdQuotaLow',
     expr: |||
       max by (%(labels)s) (
-        %(size)s / %(quota)s > %(quotaWarningUsed)s
+        last_over_time(%(size)s[2m]) / %(lastQuota)s > %(quotaWarningUsed)s
         or %(size)s / %(quota)s
           and predict_linear(%(size)s[6h], %(quotaWarningHours)s * 3600) > %(quota)s
           and delta(%(size)s[20m]) > 0

@@ -14,11 +14,11 @@ sources:
             summary: "The etcd database is filling up."
           expr: |
             max by (${clusterLabels}) (
-              apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} > ${quotaCriticalUsed}
+              last_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[2m]) / ${apiserverQuotaBytes} > ${quotaCriticalUsed}
               or apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} and (
-                predict_linear(apiserver_storage_size_bytes{${apiserverSelector}}[10m], ${quotaSurgeMinutes} * 60) > ${apiserverQuotaBytes}
+                predict_linear(apiserver_storage_size_bytes{${apiserverSelector}}[10m], ${quotaSurgeMinutes} * 60) > ${apiserverQuotaBytes}  # a surge
                   and delta(apiserver_storage_size_bytes{${apiserverSelector}}[6m]) > 0
-                or (1 + ${quotaCriticalHours}) * max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h])
+                or (1 + ${quotaCriticalHours}) * max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h])  # the trend of hourly peaks
                   - ${quotaCriticalHours} * max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h] offset 1h) > ${apiserverQuotaBytes}
                   and max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[6m]) > max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h] offset 6m)
               ) unless apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} < ${quotaCriticalFrom}
@@ -35,7 +35,7 @@ sources:
             summary: "The etcd database is filling up."
           expr: |
             max by (${clusterLabels}) (
-              apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} > ${quotaWarningUsed}
+              last_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[2m]) / ${apiserverQuotaBytes} > ${quotaWarningUsed}
               or apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes}
                 and predict_linear(apiserver_storage_size_bytes{${apiserverSelector}}[6h], ${quotaWarningHours} * 3600) > ${apiserverQuotaBytes}
                 and delta(apiserver_storage_size_bytes{${apiserverSelector}}[20m]) > 0
@@ -199,17 +199,18 @@ sources:
             summary: "The etcd database is filling up."
           expr: |
             max by (${clusterLabels}, namespace, job, instance, member) (
-              etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > ${quotaCriticalUsed}
+              last_over_time(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[2m]) / last_over_time(etcd_server_quota_backend_bytes{${etcdSelector}, via=""}[2m]) > ${quotaCriticalUsed}
               or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} and (
-                predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[10m], ${quotaSurgeMinutes} * 60) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
+                predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[10m], ${quotaSurgeMinutes} * 60) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}  # a surge
                   and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6m]) > 0
-                or (1 + ${quotaCriticalHours}) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h])
+                or (1 + ${quotaCriticalHours}) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h])  # the trend of hourly peaks
                   - ${quotaCriticalHours} * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
                   and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 6m)
               ) unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaCriticalFrom}
             )
             unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
-              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95 and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
+              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95
+                and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
             unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
           for: "11m"
           keep_firing_for: "3m"
@@ -223,7 +224,7 @@ sources:
             summary: "The etcd database is filling up."
           expr: |
             max by (${clusterLabels}, namespace, job, instance, member) (
-              etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > ${quotaWarningUsed}
+              last_over_time(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[2m]) / last_over_time(etcd_server_quota_backend_bytes{${etcdSelector}, via=""}[2m]) > ${quotaWarningUsed}
               or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
                 and predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6h], ${quotaWarningHours} * 3600) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
                 and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[20m]) > 0
@@ -231,7 +232,8 @@ sources:
                 unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaWarningFrom}
             )
             unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
-              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95 and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
+              or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95
+                and on (${clusterLabels}, namespace, job) increase(grpc_server_handled_total{grpc_method=~"Put|Txn|LeaseGrant", grpc_code="ResourceExhausted", ${etcdSelector}, via=""}[2m]) > 0)
             unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
           for: "31m"
           keep_firing_for: "3m"
@@ -340,7 +342,7 @@ sources:
           expr: |
             max by (${clusterLabels}, namespace, job, instance, member) (
               histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant", ${etcdSelector}}[5m])) > ${requestSlow}
-              or 0 * (increase(etcd_server_slow_apply_total{${etcdSelector}}[5m])
+              or 0 * (increase(etcd_server_slow_apply_total{${etcdSelector}}[5m])  # many, and a large share, with the value 0
                 + increase(etcd_server_slow_read_indexes_total{${etcdSelector}}[5m]) > ${slowRequestsLeast}
                 > ${slowRequestsShare} * (increase(etcd_mvcc_range_total{${etcdSelector}}[5m])
                   + increase(etcd_server_proposals_applied_total{${etcdSelector}}[5m])))
@@ -395,7 +397,7 @@ sources:
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{${etcdSelector}}[5m])) > ${fsyncSlow}
               or histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{${etcdSelector}}[5m])) > ${typicalFsyncSlow}
               or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{${etcdSelector}}[5m])) > ${commitSlow}
-              or 0 * (round(increase(etcd_disk_wal_fsync_duration_seconds_count{${etcdSelector}}[45m])
+              or 0 * (round(increase(etcd_disk_wal_fsync_duration_seconds_count{${etcdSelector}}[45m])  # rare stalls, with the value 0
                 - ignoring (le) increase(etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024", ${etcdSelector}}[45m])) >= ${fsyncStalls})
             )
           for: "10m"
@@ -442,8 +444,8 @@ sources:
             summary: "etcd has too many watchers, or too many slow ones."
           expr: |
             sum by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_watcher_total{${etcdSelector}}) > ${watchersLeast}
-              > 1.002 * sum by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_watcher_total{${etcdSelector}} offset 10m)
-              > ${watchersFactor} * (sum by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_watcher_total{${etcdSelector}} offset 1d)
+              > 1.002 * sum by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_watcher_total{${etcdSelector}} offset 10m)  # and still growing
+              > ${watchersFactor} * (sum by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_watcher_total{${etcdSelector}} offset 1d)  # and far more than yesterday
                 or sum by (${clusterLabels}, namespace, job) (min_over_time(etcd_debugging_mvcc_watcher_total{${etcdSelector}}[1h])))
             or max by (${clusterLabels}, namespace, job) (etcd_debugging_mvcc_watcher_total{${etcdSelector}}) > ${watchersMost}
           for: "20m"
@@ -506,11 +508,11 @@ sources:
           expr: |
             (
               max by (${clusterLabels}) (etcdops_cluster_has_quorum{${exporterSelector}}) == 0
-              or count by (${clusterLabels}) (
+              or count by (${clusterLabels}) (  # no exporter sees the whole outage
                 max by (${clusterLabels}, member) (etcdops_member_healthy{${exporterSelector}} or 0 * etcdops_endpoint_failure{reason="dns", ${exporterSelector}}) == 0
               ) >= max by (${clusterLabels}) (etcdops_cluster_members{role="voter", ${exporterSelector}}) / 2
                 and on (${clusterLabels}) etcdops_member_healthy{${exporterSelector}} == 0
-              or max by (${clusterLabels}) (etcdops_endpoint_up{${exporterSelector}}) == 0
+              or max by (${clusterLabels}) (etcdops_endpoint_up{${exporterSelector}}) == 0  # no member has ever responded
                 unless on (${clusterLabels}) (etcdops_cluster_members{${exporterSelector}} or etcdops_exporter_problem{url!="", ${exporterSelector}})
             ) unless on (${clusterLabels}) etcdops_cluster_has_quorum{${exporterSelector}} == 1
           for: "90s"
@@ -537,7 +539,8 @@ sources:
             summary: "An etcd member is down, unhealthy, or restarting repeatedly."
           expr: |
             max by (${clusterLabels}, member) (avg_over_time(etcdops_member_healthy{member!="", ${exporterSelector}}[2m])) <= 0.5
-            or min by (${clusterLabels}, member) (changes(etcdops_member_healthy{${exporterSelector}}[1h]) and etcdops_member_healthy{${exporterSelector}}) >= 2 * ${memberOutages}
+            or quantile by (${clusterLabels}, member) (0.5,
+              changes(etcdops_member_healthy{${exporterSelector}}[1h]) and etcdops_member_healthy{${exporterSelector}}) >= 2 * ${memberOutages}
           for: "4m"
           keep_firing_for: "5m"
           labels:
@@ -576,7 +579,8 @@ sources:
             summary: "etcd members have inconsistent data."
           expr: |
             group by (${clusterLabels}, member) (etcdops_alarm_active{alarm="CORRUPT", ${exporterSelector}} == 1 or etcdops_member_diverged_revisions{${exporterSelector}} > 0)
-            or on (${clusterLabels}) min by (${clusterLabels}) (last_over_time(etcdops_cluster_hash_consistent{${exporterSelector}}[1h])) == 0
+            or on (${clusterLabels}) min by (${clusterLabels}) (
+              etcdops_cluster_hash_consistent{${exporterSelector}} or on (${clusterLabels}) last_over_time(etcdops_cluster_hash_consistent{${exporterSelector}}[1h])) == 0
           keep_firing_for: "5m"
           labels:
             severity: "critical"
@@ -644,7 +648,8 @@ sources:
           expr: |
             min by (${clusterLabels}, role, url, subject) (
               etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - time() < ${certificateCriticalDays} * 86400
-              < ${certificateCriticalShare} * (etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - etcdops_certificate_not_before_timestamp_seconds{${exporterSelector}})
+              and etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - time()
+                < ${certificateCriticalShare} * (etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - etcdops_certificate_not_before_timestamp_seconds{${exporterSelector}})
             )
           for: "5m"
           keep_firing_for: "5m"
@@ -661,7 +666,8 @@ sources:
               (
                 etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - time() < ${certificateWarningDays} * 86400
                 or etcdops_certificate_not_after_timestamp_seconds{role="issuer", ${exporterSelector}} - time() < ${caWarningDays} * 86400
-              ) < ${certificateWarningShare} * (etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - etcdops_certificate_not_before_timestamp_seconds{${exporterSelector}})
+              ) and etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - time()
+                < ${certificateWarningShare} * (etcdops_certificate_not_after_timestamp_seconds{${exporterSelector}} - etcdops_certificate_not_before_timestamp_seconds{${exporterSelector}})
             )
           for: "5m"
           keep_firing_for: "5m"
@@ -677,11 +683,11 @@ sources:
             summary: "The etcd database is filling up."
           expr: |
             max by (${clusterLabels}, member) (
-              etcdops_endpoint_db_size_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} > ${quotaCriticalUsed}
+              last_over_time(etcdops_endpoint_db_size_bytes{${exporterSelector}}[2m]) / last_over_time(etcdops_endpoint_db_quota_bytes{${exporterSelector}}[2m]) > ${quotaCriticalUsed}
               or etcdops_endpoint_db_size_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} and (
-                predict_linear(etcdops_endpoint_db_size_bytes{${exporterSelector}}[10m], ${quotaSurgeMinutes} * 60) > etcdops_endpoint_db_quota_bytes{${exporterSelector}}
+                predict_linear(etcdops_endpoint_db_size_bytes{${exporterSelector}}[10m], ${quotaSurgeMinutes} * 60) > etcdops_endpoint_db_quota_bytes{${exporterSelector}}  # a surge
                   and delta(etcdops_endpoint_db_size_bytes{${exporterSelector}}[6m]) > 0
-                or (1 + ${quotaCriticalHours}) * max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h])
+                or (1 + ${quotaCriticalHours}) * max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h])  # the trend of hourly peaks
                   - ${quotaCriticalHours} * max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h] offset 1h) > etcdops_endpoint_db_quota_bytes{${exporterSelector}}
                   and max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[6m]) > max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h] offset 6m)
               ) unless etcdops_endpoint_db_in_use_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} < ${quotaCriticalFrom}
@@ -699,7 +705,7 @@ sources:
             summary: "The etcd database is filling up."
           expr: |
             max by (${clusterLabels}, member) (
-              etcdops_endpoint_db_size_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} > ${quotaWarningUsed}
+              last_over_time(etcdops_endpoint_db_size_bytes{${exporterSelector}}[2m]) / last_over_time(etcdops_endpoint_db_quota_bytes{${exporterSelector}}[2m]) > ${quotaWarningUsed}
               or etcdops_endpoint_db_size_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}}
                 and predict_linear(etcdops_endpoint_db_size_bytes{${exporterSelector}}[6h], ${quotaWarningHours} * 3600) > etcdops_endpoint_db_quota_bytes{${exporterSelector}}
                 and delta(etcdops_endpoint_db_size_bytes{${exporterSelector}}[20m]) > 0
@@ -749,11 +755,11 @@ sources:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
             summary: "The etcd key count is unusually high."
           expr: |
-            max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}}) > ${floodKeysLeast}
+            max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}}) > ${floodKeysLeast}  # and far more than yesterday
               unless max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}})
                 <= ${floodFactor} * max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}} offset 1d)
               and on (${clusterLabels}) etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}} offset 1d
-            or max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}}) > ${floodKeys}
+            or max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}}) > ${floodKeys}  # and too many for the pods
               unless max by (${clusterLabels}, group) (etcdops_keyspace_group_keys{prefix!~".+/events/", ${exporterSelector}})
                 <= ignoring (group) group_left ${floodKeysPerPod} * max by (${clusterLabels}) (etcdops_keyspace_group_keys{group="pods", ${exporterSelector}})
           for: "15m"
@@ -847,7 +853,7 @@ sources:
           expr: |
             max by (${clusterLabels}) (up{job=~"etcd_cluster|.*etcd[-_]exporter", cluster!="", ${exporterSelector}}) == 0
             or group by (${clusterLabels}, instance) (up{job=~"etcd_cluster|.*etcd[-_]exporter", ${exporterSelector}} == 0 unless on (instance) up{job=~"etcd_cluster|.*etcd[-_]exporter", cluster!="", ${exporterSelector}})
-            or group by (${clusterLabels}) (
+            or group by (${clusterLabels}) (  # the targets have disappeared
               last_over_time(etcdops_endpoint_up{${exporterSelector}}[1h])
               unless on (${clusterLabels}) (etcdops_endpoint_up{${exporterSelector}} or up{job=~"etcd_cluster|.*etcd[-_]exporter", ${exporterSelector}})
               unless on (instance) up{job=~"etcd_cluster|.*etcd[-_]exporter", ${exporterSelector}}

@@ -53,7 +53,8 @@ The rule groups as a YAML list, with the `alerts` values applied. The argument i
     {{- range $rule := $group.rules }}
       {{- $expr := $rule.expr }}
       {{- if $quota }}
-        {{- $expr = regexReplaceAll `etcd_server_quota_backend_bytes\{\$\{etcdSelector\}[^}]*\}` $expr (toString $quota) }}
+        {{- $metric := `etcd_server_quota_backend_bytes\{\$\{etcdSelector\}[^}]*\}` }}
+        {{- $expr = regexReplaceAll (printf `last_over_time\(%s\[2m\]\)|%s` $metric $metric) $expr (toString $quota) }}
       {{- end }}
       {{- range $name, $selector := $selectors }}
         {{- $expr = replace (printf "${%sSelector}" $name) $selector $expr }}
