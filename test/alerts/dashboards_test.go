@@ -17,6 +17,7 @@ import (
 // mayBeEmpty lists the queries that may have no result, by dashboard, panel and ref ID, with the reason.
 var mayBeEmpty = map[string]string{
 	"details/Endpoints B":            "requires a newer etcd version",
+	"details/Exporter C":             "the exporter has no problem; see test/dashboards",
 	"details/Backups E":              "no restore drill",
 	"details/Recovery time A":        "no restore drill",
 	"details/New keys by resource B": "no API server",

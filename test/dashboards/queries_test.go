@@ -412,6 +412,13 @@ func TestPanels(t *testing.T) {
 			want: result{"{}": 0},
 		},
 		{
+			name:  "a problem that an exporter reports",
+			panel: "Exporter",
+			query: 2,
+			input: input{`etcdops_exporter_problem{cluster="prod", reason="tls", url="a"}`: always},
+			want:  result{`{reason="tls"}`: 0},
+		},
+		{
 			name:  "dead endpoints keep their names",
 			panel: "Endpoints",
 			input: input{
