@@ -53,12 +53,14 @@ function(config, d, scope) config {
   apiservers: 'group by (%(cluster)s) (apiserver_storage_size_bytes{%(apiserver)s})' % q,
 
   // By member: 1 if healthy, 0 if unhealthy and 0.5 if unknown. An exporter that starts while etcd
-  // is down has no member list, so its endpoints are used instead.
+  // is down has no member list, so its endpoints are used instead. A job that has never worked, such
+  // as kube-etcd with kubeadm's defaults, says nothing about the members.
   health: |||
     max by (%(exporterMember)s) (etcdops_member_healthy{%(exporter)s})
     or 0.5 * group by (%(exporterMember)s) (etcdops_member_info{learner="false", %(exporter)s})
     or on (%(ids)s) max by (%(exporterMember)s) (etcdops_endpoint_healthy{check="linearizable_read", %(exporter)s} or on (%(exporterMember)s) etcdops_endpoint_up{%(exporter)s} * 0 + 0.5)
     or on (%(ids)s) max by (%(etcdMember)s) (etcd_server_has_leader{%(direct)s} or 0.5 * up{%(direct)s})
+      and on (%(ids)s) max_over_time(up{%(direct)s}[6h]) == 1
   ||| % q,
   healthy: 'sum by (%(ids)s) (floor((%(health)s) != 0.5))' % q,
 

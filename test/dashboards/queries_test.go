@@ -208,6 +208,7 @@ func TestClusters(t *testing.T) {
 			input: exported("proxy-fails", always).and(scraped(`cluster="proxy-fails", job="etcd", via="etcd_exporter"`, fails)),
 		},
 		{name: "fine/shop/etcd", want: "down", input: scraped(`cluster="fine", job="etcd", namespace="shop"`, fails)},
+		{name: "kube-etcd", want: "unknown", input: scraped(`job="kube-etcd"`, never, never, never)},
 		{name: "bank/etcd", want: "degraded", input: scraped(`job="etcd", namespace="bank"`, always, always, fails)},
 		{
 			name: "full-etcd",
