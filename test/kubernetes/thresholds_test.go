@@ -154,14 +154,22 @@ func TestChartRulesWithSettings(t *testing.T) {
 	}
 }
 
-// TestChartDashboardsFollowSelector checks that the dashboards show the members that the alerts select.
-func TestChartDashboardsFollowSelector(t *testing.T) {
-	o := decode(t, kubeadm(t, true).helm(t, `alerts.selectors.etcd=job="k3s"`).manifests)
+// TestChartDashboardsFollowAlerts checks that the dashboards select the same members and assume the same
+// quotas as the alerts.
+func TestChartDashboardsFollowAlerts(t *testing.T) {
+	const values = `alerts.etcdQuotaBytes=4000000000,alerts.thresholds.apiserverQuotaBytes=6000000000,alerts.selectors.etcd=job="k3s"`
+	o := decode(t, kubeadm(t, true).helm(t, values).manifests)
 	dashboard := parseYAML(t, o.configs["etcdops-details-dashboard"].Data["etcdops-details.json"])
-
 	queries := fmt.Sprint(findAll(dashboard, "expr"))
-	if !strings.Contains(queries, `job="k3s"`) || strings.Contains(queries, `job=~".*etcd"`) {
-		t.Error("the dashboard does not use alerts.selectors.etcd")
+
+	for standard, configured := range map[string]string{
+		`job=~".*etcd"`:                   `job="k3s"`,
+		"etcd_server_quota_backend_bytes": "/ 4000000000",
+		"8589934592":                      "/ 6000000000",
+	} {
+		if strings.Contains(queries, standard) || !strings.Contains(queries, configured) {
+			t.Errorf("the dashboard does not replace %s with %s", standard, configured)
+		}
 	}
 }
 

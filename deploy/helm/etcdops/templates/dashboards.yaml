@@ -12,6 +12,13 @@
   {{- $to := get $selectors $source | toRawJson | trimPrefix `"` | trimSuffix `"` }}
   {{- $text = replace $from $to $text }}
 {{- end }}
+
+{{- /* They also assume the same quotas. */}}
+{{- $defaultQuota := ($.Files.Get "files/thresholds.yaml" | fromYaml).apiserverQuotaBytes | int64 | toString }}
+{{- $text = replace $defaultQuota (include "etcdops.thresholds" $ | fromYaml).apiserverQuotaBytes $text }}
+{{- with int64 $.Values.alerts.etcdQuotaBytes }}
+  {{- $text = regexReplaceAll `\(etcd_server_quota_backend_bytes\{.*?\} > 0\)` $text (toString .) }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
