@@ -32,7 +32,8 @@
 
     // ---- Labels -----------------------------------------------------------------
 
-    // The label that holds the cluster's name. It must have the same value in all sources.
+    // The label that holds the cluster's name. It must have the same value in all sources. If you change
+    // it or clusterLabels, change `group_by` and the inhibition rules in Alertmanager too.
     clusterLabel: 'cluster',
     // The labels that identify a cluster. Alerts keep them, so add those that you route by, such as `team`.
     clusterLabels: [self.clusterLabel],
