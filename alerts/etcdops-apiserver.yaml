@@ -101,9 +101,7 @@ groups:
           description: "Prometheus has no apiserver_storage_size_bytes in a job that the rules select, so a full database would go unnoticed."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
-        expr: |
-          absent(apiserver_storage_size_bytes{job=~".*apiservers?"} or etcd_server_has_leader{job=~".*etcd"}
-            or etcdops_endpoint_up or up{job=~"etcd_cluster|.*etcd[-_]exporter"})
+        expr: "absent(apiserver_storage_size_bytes{job=~\".*apiservers?\"} or etcdops_endpoint_up or up{job=~\"etcd_cluster|.*etcd[-_]exporter\"})"
         for: "15m"
         labels:
           reason: "no_data"

@@ -64,12 +64,9 @@ function(config)
       annotations: { description: "The API server's requests to etcd in cluster %(clusterName)s take {{ $value | humanizeDuration }} on average." % config },
     },
     {
-      // A better source makes up for this one, so that loading all files does no harm.
+      // An exporter makes up for this source, so that its users can load all files.
       alert: 'EtcdMonitoringDegraded',
-      expr: |||
-        absent(%(size)s or etcd_server_has_leader{%(etcdSelector)s}
-          or etcdops_endpoint_up{%(exporterSelector)s} or up{job=~"%(exporterJobs)s", %(exporterSelector)s})
-      ||| % fields,
+      expr: 'absent(%(size)s or etcdops_endpoint_up{%(exporterSelector)s} or up{job=~"%(exporterJobs)s", %(exporterSelector)s})' % fields,
       'for': '15m',
       labels: { severity: 'warning', reason: 'no_data' },
       annotations: { description: 'Prometheus has no apiserver_storage_size_bytes in a job that the rules select, so a full database would go unnoticed.' },

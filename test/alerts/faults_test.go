@@ -48,6 +48,7 @@ type fault struct {
 
 	// standIn returns the metrics of a component that is not running in the test.
 	standIn func(caused bool) string
+	managed bool // The stand-in is an API server.
 
 	cause  action
 	repair action // If nil, the fault is not repaired.

@@ -129,8 +129,13 @@ func (e *experiment) start(programs string) {
 func (e *experiment) startDirectPrometheus(jobs []string) {
 	t := e.t
 
+	files := append(ruleFiles(t, "etcd"), upstreamRules(t))
+	if e.managed {
+		files = append(files, ruleFiles(t, "apiserver")...)
+	}
+
 	dir := t.TempDir()
-	for _, file := range append(ruleFiles(t, "etcd", "apiserver"), upstreamRules(t)) {
+	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must(t, err, os.WriteFile(filepath.Join(dir, filepath.Base(file)), text, 0o600))
 	}

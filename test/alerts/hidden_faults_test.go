@@ -137,6 +137,7 @@ var hiddenFaults = []fault{
 		direct:  []string{"EtcdKeysFlood"},
 		lab:     single,
 		standIn: managedAPIServer,
+		managed: true,
 		cause:   nothing,
 	},
 	{
@@ -359,9 +360,11 @@ func smallNode(bool) string {
 
 // managedAPIServer returns the object counts of Kubernetes 1.34, which exports them under two names.
 func managedAPIServer(caused bool) string {
+	const target = `job="apiserver",cluster="managed"`
+
 	var text strings.Builder
+	fmt.Fprintf(&text, "apiserver_storage_size_bytes{%s} 1e9\n", target)
 	count := func(resource, group string, objects int) {
-		const target = `job="apiserver",cluster="managed"`
 		fmt.Fprintf(&text, "apiserver_storage_objects{%s,resource=%q} %d\n", target, resource+"."+group, objects)
 		fmt.Fprintf(&text, "apiserver_resource_objects{%s,resource=%q,group=%q} %d\n", target, resource, group, objects)
 	}

@@ -227,7 +227,7 @@ func TestMissingSources(t *testing.T) {
 			},
 		},
 		{
-			name: "the exporter never existed", setup: direct, minutes: 20,
+			name: "the exporter never existed", setup: direct, sources: defaults, minutes: 20,
 			want: []string{"15-20 exporter warning EtcdMonitoringDegraded cluster= reason=exporter"},
 		},
 		{
@@ -241,6 +241,10 @@ func TestMissingSources(t *testing.T) {
 				"15-20 apiserver warning EtcdMonitoringDegraded cluster= reason=no_data",
 				"15-20 etcd warning EtcdMonitoringDegraded cluster= reason=no_data",
 			},
+		},
+		{
+			name: "the API server is not scraped, next to an application's etcd", setup: direct, sources: []string{"apiserver"}, minutes: 20,
+			want: []string{"15-20 apiserver warning EtcdMonitoringDegraded cluster= reason=no_data"},
 		},
 		{name: "only the API server is chosen and scraped", setup: apiserver, sources: []string{"apiserver"}, minutes: 20},
 		{

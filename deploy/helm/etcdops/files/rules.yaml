@@ -106,9 +106,7 @@ sources:
             description: "Prometheus has no apiserver_storage_size_bytes in a job that the rules select, so a full database would go unnoticed."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "etcd monitoring is degraded."
-          expr: |
-            absent(apiserver_storage_size_bytes{${apiserverSelector}} or etcd_server_has_leader{${etcdSelector}}
-              or etcdops_endpoint_up{${exporterSelector}} or up{job=~"etcd_cluster|.*etcd[-_]exporter", ${exporterSelector}})
+          expr: "absent(apiserver_storage_size_bytes{${apiserverSelector}} or etcdops_endpoint_up{${exporterSelector}} or up{job=~\"etcd_cluster|.*etcd[-_]exporter\", ${exporterSelector}})"
           for: "15m"
           labels:
             reason: "no_data"
