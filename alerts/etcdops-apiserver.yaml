@@ -16,7 +16,7 @@ groups:
               or (1 + 4) * max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h])  # the trend of hourly peaks
                 - 4 * max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h] offset 1h) > 8589934592
                 and max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[6m]) > max_over_time(apiserver_storage_size_bytes{job=~".*apiservers?"}[1h] offset 6m)
-            ) unless apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592 < 0.35
+            ) unless apiserver_storage_size_bytes{job=~".*apiservers?"} / 8589934592 < 0.3
           )
         for: "11m"
         keep_firing_for: "3m"

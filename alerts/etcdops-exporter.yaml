@@ -193,7 +193,7 @@ groups:
               or (1 + 4) * max_over_time(etcdops_endpoint_db_in_use_bytes[1h])  # the trend of hourly peaks
                 - 4 * max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 1h) > etcdops_endpoint_db_quota_bytes
                 and max_over_time(etcdops_endpoint_db_in_use_bytes[6m]) > max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 6m)
-            ) unless etcdops_endpoint_db_in_use_bytes / etcdops_endpoint_db_quota_bytes < 0.35
+            ) unless etcdops_endpoint_db_in_use_bytes / etcdops_endpoint_db_quota_bytes < 0.3
           )
           unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
         for: "10m"

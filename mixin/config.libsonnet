@@ -81,10 +81,9 @@
     quotaWarningHours: 24,
     // It is also critical if the growth of the last ten minutes would fill the quota within this time.
     quotaSurgeMinutes: 50,
-    // Forecasts are ignored while the data in use is below these fractions of the quota, because a new
+    // Forecasts are ignored while the data in use is below this fraction of the quota, because a new
     // cluster grows quickly.
-    quotaCriticalFrom: 0.35,
-    quotaWarningFrom: 0.3,
+    quotaPredictFrom: 0.3,
     // EtcdFragmented: more than fragmentedFile of the database file is unused. In addition, more than
     // fragmentedInUseBytes are in use, or the file is larger than fragmentedQuota of the quota.
     fragmentedFile: 0.5,

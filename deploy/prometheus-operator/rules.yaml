@@ -215,7 +215,7 @@ spec:
                 or (1 + 4) * max_over_time(etcdops_endpoint_db_in_use_bytes[1h])  # the trend of hourly peaks
                   - 4 * max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 1h) > etcdops_endpoint_db_quota_bytes
                   and max_over_time(etcdops_endpoint_db_in_use_bytes[6m]) > max_over_time(etcdops_endpoint_db_in_use_bytes[1h] offset 6m)
-              ) unless etcdops_endpoint_db_in_use_bytes / etcdops_endpoint_db_quota_bytes < 0.35
+              ) unless etcdops_endpoint_db_in_use_bytes / etcdops_endpoint_db_quota_bytes < 0.3
             )
             unless on (cluster) etcdops_alarm_active{alarm="NOSPACE"} == 1
           for: "10m"
@@ -534,7 +534,7 @@ spec:
                 or (1 + 4) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h])  # the trend of hourly peaks
                   - 4 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{job=~".*etcd", via=""}
                   and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""}[1h] offset 6m)
-              ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.35
+              ) unless etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} < 0.3
             )
             unless on (cluster, namespace, job) (etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} >= 1
               or etcd_mvcc_db_total_size_in_bytes{job=~".*etcd", via=""} / etcd_server_quota_backend_bytes{job=~".*etcd", via=""} > 0.95

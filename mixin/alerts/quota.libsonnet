@@ -26,7 +26,7 @@ function(config, source) {
           or (1 + %(quotaCriticalHours)s) * max_over_time(%(inUse)s[1h])  # the trend of hourly peaks
             - %(quotaCriticalHours)s * max_over_time(%(inUse)s[1h] offset 1h) > %(quota)s
             and max_over_time(%(inUse)s[6m]) > max_over_time(%(inUse)s[1h] offset 6m)
-        ) unless %(inUse)s / %(quota)s < %(quotaCriticalFrom)s
+        ) unless %(inUse)s / %(quota)s < %(quotaPredictFrom)s
       )
     ||| % fields + source.unlessFull,
     'for': '10m',
@@ -45,7 +45,7 @@ function(config, source) {
           and predict_linear(%(size)s[6h], %(quotaWarningHours)s * 3600) > %(quota)s
           and delta(%(size)s[20m]) > 0
           and %(size)s offset 1h
-          unless %(inUse)s / %(quota)s < %(quotaWarningFrom)s
+          unless %(inUse)s / %(quota)s < %(quotaPredictFrom)s
       )
     ||| % fields + source.unlessFull,
     'for': '30m',

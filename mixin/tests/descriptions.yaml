@@ -247,6 +247,7 @@ tests:
   - name: the alerts from etcd's own metrics
     interval: 1m
     input_series:
+      - {series: 'apiserver_storage_size_bytes{cluster="prod",job="apiserver"}', values: '1x130'}
       - {series: 'etcd_server_has_leader{cluster="prod",job="etcd",instance="a"}', values: '1x130'}
       - {series: 'etcd_server_is_leader{cluster="prod",job="etcd",instance="a"}', values: '1x130'}
       - {series: 'grpc_server_started_total{cluster="prod",job="etcd",instance="a",grpc_method="Range"}', values: '0+1000x130'}

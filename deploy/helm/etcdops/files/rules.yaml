@@ -21,7 +21,7 @@ sources:
                 or (1 + ${quotaCriticalHours}) * max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h])  # the trend of hourly peaks
                   - ${quotaCriticalHours} * max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h] offset 1h) > ${apiserverQuotaBytes}
                   and max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[6m]) > max_over_time(apiserver_storage_size_bytes{${apiserverSelector}}[1h] offset 6m)
-              ) unless apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} < ${quotaCriticalFrom}
+              ) unless apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} < ${quotaPredictFrom}
             )
           for: "11m"
           keep_firing_for: "3m"
@@ -40,7 +40,7 @@ sources:
                 and predict_linear(apiserver_storage_size_bytes{${apiserverSelector}}[6h], ${quotaWarningHours} * 3600) > ${apiserverQuotaBytes}
                 and delta(apiserver_storage_size_bytes{${apiserverSelector}}[20m]) > 0
                 and apiserver_storage_size_bytes{${apiserverSelector}} offset 1h
-                unless apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} < ${quotaWarningFrom}
+                unless apiserver_storage_size_bytes{${apiserverSelector}} / ${apiserverQuotaBytes} < ${quotaPredictFrom}
             )
           for: "31m"
           keep_firing_for: "3m"
@@ -204,7 +204,7 @@ sources:
                 or (1 + ${quotaCriticalHours}) * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h])  # the trend of hourly peaks
                   - ${quotaCriticalHours} * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 1h) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
                   and max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[6m]) > max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""}[1h] offset 6m)
-              ) unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaCriticalFrom}
+              ) unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaPredictFrom}
             )
             unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
               or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95
@@ -227,7 +227,7 @@ sources:
                 and predict_linear(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[6h], ${quotaWarningHours} * 3600) > etcd_server_quota_backend_bytes{${etcdSelector}, via=""}
                 and delta(etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""}[20m]) > 0
                 and etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} offset 1h
-                unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaWarningFrom}
+                unless etcd_mvcc_db_total_size_in_use_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} < ${quotaPredictFrom}
             )
             unless on (${clusterLabels}, namespace, job) (etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} >= 1
               or etcd_mvcc_db_total_size_in_bytes{${etcdSelector}, via=""} / etcd_server_quota_backend_bytes{${etcdSelector}, via=""} > 0.95
@@ -688,7 +688,7 @@ sources:
                 or (1 + ${quotaCriticalHours}) * max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h])  # the trend of hourly peaks
                   - ${quotaCriticalHours} * max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h] offset 1h) > etcdops_endpoint_db_quota_bytes{${exporterSelector}}
                   and max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[6m]) > max_over_time(etcdops_endpoint_db_in_use_bytes{${exporterSelector}}[1h] offset 6m)
-              ) unless etcdops_endpoint_db_in_use_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} < ${quotaCriticalFrom}
+              ) unless etcdops_endpoint_db_in_use_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} < ${quotaPredictFrom}
             )
             unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
           for: "10m"
@@ -708,7 +708,7 @@ sources:
                 and predict_linear(etcdops_endpoint_db_size_bytes{${exporterSelector}}[6h], ${quotaWarningHours} * 3600) > etcdops_endpoint_db_quota_bytes{${exporterSelector}}
                 and delta(etcdops_endpoint_db_size_bytes{${exporterSelector}}[20m]) > 0
                 and etcdops_endpoint_db_size_bytes{${exporterSelector}} offset 1h
-                unless etcdops_endpoint_db_in_use_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} < ${quotaWarningFrom}
+                unless etcdops_endpoint_db_in_use_bytes{${exporterSelector}} / etcdops_endpoint_db_quota_bytes{${exporterSelector}} < ${quotaPredictFrom}
             )
             unless on (${clusterLabels}) etcdops_alarm_active{alarm="NOSPACE", ${exporterSelector}} == 1
           for: "30m"

@@ -37,11 +37,10 @@ memberOutages: 3
 memoryShare: 0.8
 outageInterval: 30s
 proposalsFailed: 5
-quotaCriticalFrom: 0.35
 quotaCriticalHours: 4
 quotaCriticalUsed: 0.9
+quotaPredictFrom: 0.3
 quotaSurgeMinutes: 50
-quotaWarningFrom: 0.3
 quotaWarningHours: 24
 quotaWarningUsed: 0.75
 recoveredMinutes: 30
