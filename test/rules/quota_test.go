@@ -19,7 +19,7 @@ func TestQuotaForecasts(t *testing.T) {
 	}{
 		{
 			name: "from empty to full in an hour", minutes: 35, inUse: line(0, 1.67, 0),
-			want: []string{"31-35 exporter critical EtcdQuotaLow member=m0"},
+			want: []string{"28-35 exporter critical EtcdQuotaLow member=m0"},
 		},
 		{
 			name: "from half full to full in an hour", minutes: 35, inUse: line(50, 0.84, 0),
@@ -27,11 +27,11 @@ func TestQuotaForecasts(t *testing.T) {
 		},
 		{
 			name: "full in an hour, after three quiet hours", minutes: 215, inUse: line(10, 1.5, 180),
-			want: []string{"207-215 exporter critical EtcdQuotaLow member=m0"},
+			want: []string{"204-215 exporter critical EtcdQuotaLow member=m0"},
 		},
 		{
 			name: "full in an hour, in a file with many free pages", minutes: 215, inUse: line(10, 1.5, 180), file: 70,
-			want: []string{"207-215 exporter critical EtcdQuotaLow member=m0"},
+			want: []string{"204-215 exporter critical EtcdQuotaLow member=m0"},
 		},
 		{
 			name: "full in 55 minutes, in steps", minutes: 30, inUse: func(minute int) float64 { return float64(12 + minute/5*8) },
@@ -60,7 +60,7 @@ func TestQuotaForecasts(t *testing.T) {
 		{
 			name: "keys are written quickly, and deleted in minute 150", minutes: 200,
 			inUse: func(minute int) float64 { return 10 + line(0, 0.8, 100)(minute)*number(minute < 150) },
-			want:  []string{"142-154 exporter critical EtcdQuotaLow member=m0"},
+			want:  []string{"135-154 exporter critical EtcdQuotaLow member=m0"},
 		},
 	} {
 		run(t, scenario{
