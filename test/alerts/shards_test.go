@@ -132,7 +132,8 @@ func (f *fleet) configurePrometheus() {
 		changes = append(changes, fmt.Sprintf("exporter-%d:10379", i), strings.TrimPrefix(shard.URL, "http://"))
 	}
 	if !*shippedTimers {
-		must(f.t, stack.ScaleRuleFiles(rules, scale))
+		// One scrape a second stands for one every 30 seconds, so that each range holds as many samples as usual.
+		must(f.t, stack.ScaleRuleFiles(rules, 30))
 		changes = append(changes, ": 30s", ": 1s", ": 10s", ": 1s")
 	}
 
