@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -191,7 +192,8 @@ func (p *pod) write(name string, content []byte, mode os.FileMode) {
 func (p *pod) onHost(text string) string {
 	pairs := []string{"https://10.0.0.1:2379", p.world.lab.Endpoints()[0]}
 	if p.world.metrics != nil {
-		pairs = append(pairs, "127.0.0.1:2381", p.world.metrics[p.node])
+		// A member's real port, such as 23815, may begin with the same digits.
+		text = regexp.MustCompile(`127\.0\.0\.1:2381\b`).ReplaceAllString(text, p.world.metrics[p.node])
 	}
 
 	for _, mount := range p.spec.Containers[0].VolumeMounts {
