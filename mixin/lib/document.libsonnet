@@ -43,7 +43,7 @@ function(groups, gallery)
     "- The clusters are only minutes old, so etcdExcessiveDatabaseGrowth mistakes any large write for a trend. etcd's metrics also count the exporter's requests, including the reads that a learner rejects.",
     "- The slow disk is simulated with strace. On a busy host, this also delays the member's responses to its peers.",
     '',
-    "etcd's mixin fires much earlier for fragmentation and for the growth of a nearly empty database. It treats slow requests and very slow fsyncs as critical. It also pages for a lost quorum if the exporter fails at the same time, which the etcdops rules do only with [a direct scrape](alerting.md#scrape-etcd-directly).",
+    "etcd's mixin fires much earlier for fragmentation and for the growth of a nearly empty database, and somewhat earlier for a lost quorum. It treats slow requests and very slow fsyncs as critical. It also pages for a lost quorum if the exporter fails at the same time, which the etcdops rules do only with [a direct scrape](alerting.md#scrape-etcd-directly).",
     '',
     "Only etcd's mixin reports requests that fail with FailedPrecondition, and failed streams, logins, and administrative requests. The etcdops rules count only reads, writes, and lease grants.",
     '',
