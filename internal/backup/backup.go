@@ -100,7 +100,7 @@ func New(cfg Config, log *slog.Logger) (*Store, error) {
 	}
 
 	if cfg.ObjStore != nil {
-		if s.bucket, err = newBucket(*cfg.ObjStore); err != nil {
+		if s.bucket, err = newBucket(*cfg.ObjStore, nil); err != nil {
 			return nil, fmt.Errorf("objstore: %w", err)
 		}
 	}

@@ -973,7 +973,7 @@ func TestGCS(t *testing.T) {
 	must(t, err)
 	g.options = append(g.options, option.WithEndpoint(server.URL+"/storage/v1/"))
 
-	b, err := newBucket(config.ObjStore{Type: "GCS", Prefix: "prod", Config: []byte("bucket: etcd")})
+	b, err := newBucket(config.ObjStore{Type: "GCS", Prefix: "prod", Config: []byte("bucket: etcd")}, nil)
 	must(t, err)
 	b.reader = g
 
@@ -1075,7 +1075,7 @@ func TestErrorsHideSecrets(t *testing.T) {
 		}
 	}
 
-	err := redact(errors.New(`Get "https://a.example/c/b?sv=1&sig=` + secret + `": timeout`))
+	err := Redact(errors.New(`Get "https://a.example/c/b?sv=1&sig=` + secret + `": timeout`))
 	if err.Error() != `Get "https://a.example/c/b": timeout` {
 		t.Errorf("the signed URL was not redacted: %v", err)
 	}

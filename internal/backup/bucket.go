@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"path"
 	"regexp"
 	"slices"
@@ -34,6 +35,7 @@ const maxErrorLength = 400
 // bucket gives access to the objects under a prefix in an object store.
 type bucket struct {
 	config.ObjStore
+	wrap wrapTransport
 
 	mu       sync.Mutex
 	settings []byte // the provider configuration that reader was created from
@@ -49,8 +51,26 @@ type bucketReader interface {
 	Attributes(ctx context.Context, name string) (objstore.ObjectAttributes, error)
 }
 
-func newBucket(o config.ObjStore) (*bucket, error) {
-	b := &bucket{ObjStore: o}
+// wrapTransport wraps the HTTP transport of an S3 or Azure client. It may be nil.
+type wrapTransport = func(http.RoundTripper) http.RoundTripper
+
+// OpenForWriting returns a client that can also change an object store, and the prefix of the store's objects. It
+// sends no requests. Pass the client's errors through Redact.
+func OpenForWriting(o config.ObjStore, wrap wrapTransport) (client objstore.Bucket, prefix string, err error) {
+	b, err := newBucket(o, wrap)
+	if err != nil {
+		return nil, "", err
+	}
+
+	client, canWrite := b.reader.(objstore.Bucket)
+	if !canWrite {
+		return nil, "", errors.New("type GCS is read-only: use type S3 with the endpoint storage.googleapis.com and an HMAC key")
+	}
+	return client, b.Prefix, nil
+}
+
+func newBucket(o config.ObjStore, wrap wrapTransport) (*bucket, error) {
+	b := &bucket{ObjStore: o, wrap: wrap}
 	b.Prefix = strings.Trim(o.Prefix, "/")
 	if b.Prefix != "" {
 		b.Prefix += "/"
@@ -82,7 +102,7 @@ func (b *bucket) open() (bucketReader, error) {
 		return b.reader, nil
 	}
 
-	reader, err := newBucketReader(provider, settings)
+	reader, err := newBucketReader(provider, settings, b.wrap)
 	if err != nil {
 		return nil, err
 	}
@@ -106,11 +126,11 @@ func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) 
 		Prefix string    `yaml:"prefix"`
 	}
 	if err := decodeStrict(data, &file); err != nil {
-		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, redact(err))
+		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, Redact(err))
 	}
 	settings, err = yaml.Marshal(&file.Config)
 	if err != nil {
-		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, redact(err))
+		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, Redact(err))
 	}
 
 	isFirstLoad := b.reader == nil
@@ -121,26 +141,26 @@ func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) 
 }
 
 // newBucketReader creates the client for a provider. It sends no requests.
-func newBucketReader(provider string, settings []byte) (reader bucketReader, err error) {
+func newBucketReader(provider string, settings []byte, wrap wrapTransport) (reader bucketReader, err error) {
 	switch objstore.ObjProvider(strings.ToUpper(provider)) {
 	case objstore.S3:
-		reader, err = s3.NewBucket(nopLogger{}, settings, component, nil)
+		reader, err = s3.NewBucket(nopLogger{}, settings, component, wrap)
 	case objstore.GCS:
 		reader, err = newGCS(settings)
 	case objstore.AZURE:
-		reader, err = newAzure(settings)
+		reader, err = newAzure(settings, wrap)
 	default:
 		return nil, fmt.Errorf("type: unknown type %q: want S3, GCS or AZURE", provider)
 	}
 
 	if err != nil {
-		return nil, fmt.Errorf("config: %w", redact(err))
+		return nil, fmt.Errorf("config: %w", Redact(err))
 	}
 	return reader, nil
 }
 
 // newAzure creates an Azure client that never creates the container.
-func newAzure(settings []byte) (*azure.Bucket, error) {
+func newAzure(settings []byte, wrap wrapTransport) (*azure.Bucket, error) {
 	cfg := azure.DefaultConfig
 	if err := decodeStrict(settings, &cfg); err != nil {
 		return nil, err
@@ -150,7 +170,7 @@ func newAzure(settings []byte) (*azure.Bucket, error) {
 	cfg.PipelineConfig.MaxTries = cmp.Or(cfg.PipelineConfig.MaxTries, int32(cfg.MaxRetries))
 	cfg.ReaderConfig.MaxRetryRequests = cmp.Or(cfg.ReaderConfig.MaxRetryRequests, cfg.MaxRetries)
 	cfg.StorageCreateContainer = false // defaults to true
-	return azure.NewBucketWithConfig(nopLogger{}, cfg, component, nil)
+	return azure.NewBucketWithConfig(nopLogger{}, cfg, component, wrap)
 }
 
 // list returns the objects under the prefix, except for those in ignored directories. It calls progress
@@ -179,7 +199,7 @@ func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 		files = append(files, File{Name: name, Size: -1, Modified: modified, version: fmt.Sprint(modified.Unix())})
 		return ctx.Err()
 	}, objstore.WithUpdatedAt(), objstore.WithRecursiveIter())
-	return files, redact(err)
+	return files, Redact(err)
 }
 
 // get starts downloading an object.
@@ -190,7 +210,7 @@ func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
 	}
 
 	r, err := reader.Get(ctx, b.Prefix+name)
-	return r, redact(err)
+	return r, Redact(err)
 }
 
 // size returns the size of an object in bytes.
@@ -201,7 +221,7 @@ func (b *bucket) size(ctx context.Context, name string) (int64, error) {
 	}
 
 	attributes, err := reader.Attributes(ctx, b.Prefix+name)
-	return attributes.Size, redact(err)
+	return attributes.Size, Redact(err)
 }
 
 // decodeStrict decodes YAML and rejects unknown fields.
@@ -216,9 +236,9 @@ func decodeStrict(data []byte, into any) error {
 // name), and the query strings of signed URLs.
 var secretPattern = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\"]+")
 
-// redact returns a client library error as a single line without secrets, or nil if err is nil. The result
+// Redact returns a client library error as a single line without secrets, or nil if err is nil. The result
 // does not wrap err, which would expose the secrets.
-func redact(err error) error {
+func Redact(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -3,19 +3,12 @@
 package backup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
 
 	"github.com/etcdops/etcdops/internal/disk"
 )
-
-// scratchDirectory returns the directory in which snapshots are unpacked. The fallback is /var/tmp
-// because /tmp is often kept in memory.
-func (s *Store) scratchDirectory() string {
-	return cmp.Or(s.Config.ScratchDirectory, os.Getenv("TMPDIR"), "/var/tmp")
-}
 
 // scratch is a temporary file that is unlinked on creation, so a killed process leaves nothing behind.
 // After an error, further writes are discarded so that the caller can still verify the checksum.

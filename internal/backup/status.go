@@ -278,7 +278,7 @@ func (s *Store) checkDue(ctx context.Context, state *fileState) bool {
 	}
 
 	state.retryAt = s.now().Add(minBackoff)
-	dir := s.scratchDirectory()
+	dir := s.Config.Scratch()
 	fits, _ := disk.Do(ctx, &s.guard, dir, func() (bool, error) { return hasRoom(dir, v.Size), nil }) // false if it hangs
 	return fits
 }

@@ -90,6 +90,14 @@ func VerifyFile(ctx context.Context, path string) (Verification, error) {
 	return s.verifyFile(ctx, f, func() {})
 }
 
+// VerifyPlain verifies an uncompressed snapshot that is already open. It returns an error unless the snapshot is valid.
+func VerifyPlain(file io.ReaderAt) (*Contents, error) {
+	if err := new(Verification).verifyChecksum(io.NewSectionReader(file, 0, maxSize), io.Discard); err != nil {
+		return nil, err
+	}
+	return readContents(file)
+}
+
 // verifyFile verifies a listed file. It returns an error if the store fails, or if the file appears
 // invalid but has changed since it was listed.
 func (s *Store) verifyFile(ctx context.Context, f File, progress func()) (Verification, error) {
@@ -143,7 +151,7 @@ func (s *Store) verify(ctx context.Context, f File, v *Verification, progress fu
 	scratchCopy := &scratch{}
 	file, isLocal := r.source.file.(*os.File)
 	if !isLocal || r.Compression != "" {
-		scratchCopy = newScratch(s.scratchDirectory())
+		scratchCopy = newScratch(s.Config.Scratch())
 		defer scratchCopy.Close()
 		copyTo = scratchCopy
 		file = scratchCopy.file

@@ -373,8 +373,8 @@ type Backup struct {
 	TimeZone string `yaml:"time_zone" default:"UTC"`
 	// Maximum rate at which snapshots are read. 0 means no limit.
 	MaxBytesPerSecond units.Base2Bytes `yaml:"max_bytes_per_second"`
-	// Directory in which compressed and remote snapshots are unpacked. Defaults to `$TMPDIR`, or to `/var/tmp` if the
-	// variable is not set. The restore drill uses its `--directory` flag instead.
+	// Directory in which compressed and remote snapshots are packed and unpacked. Defaults to `$TMPDIR`, or to
+	// `/var/tmp` if the variable is not set. The restore drill uses its `--directory` flag instead.
 	ScratchDirectory string `yaml:"scratch_directory" type:"directory"`
 	// File to which `etcd_restore_drill` writes its result.
 	DrillResultFile string `yaml:"drill_result_file" type:"file"`
@@ -396,6 +396,10 @@ func (b *Backup) Directory() string {
 	}
 	return b.Path
 }
+
+// Scratch returns the directory for temporary copies of snapshots. The fallback is /var/tmp because /tmp is often
+// kept in memory.
+func (b *Backup) Scratch() string { return cmp.Or(b.ScratchDirectory, os.Getenv("TMPDIR"), "/var/tmp") }
 
 // check validates the store. It also sets Glob and applies the default check interval.
 func (b *Backup) check(at location) {
