@@ -39,6 +39,7 @@ type flags struct {
 	disableDefaults bool
 	backupPaths     []string
 	backupInterval  time.Duration
+	ageIdentityFile string
 	checkConfig     bool
 
 	// Flags and arguments of individual commands.
@@ -71,6 +72,8 @@ func (f *flags) addClusterFlags() {
 		PlaceHolder("PATH").StringsVar(&f.backupPaths)
 	f.app.Flag("backup.interval", "Expected time between backups.").
 		Default("24h").SetValue(cli.Duration("--backup.interval", &f.backupInterval))
+	f.app.Flag("age-identity-file", "File with the private keys for snapshots that are encrypted with age, "+
+		"for --backup.path and verify-snapshot. (default: none)").PlaceHolder("FILE").StringVar(&f.ageIdentityFile)
 }
 
 func (f *flags) addExporterFlags() {
@@ -159,6 +162,7 @@ func (f *flags) fillCluster(c *config.Cluster) {
 		b.Name = path
 		b.Path = path
 		b.Interval = f.backupInterval
+		b.AgeIdentityFile = f.ageIdentityFile
 		c.Backups = append(c.Backups, b)
 	}
 }
@@ -206,7 +210,7 @@ func (f *flags) validate() error {
 	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
 		return fmt.Errorf("--web.config.file: %w", err)
 	}
-	return cmp.Or(f.app.CheckReplacedByFile("etcd."), f.app.CheckReplacedByFile("backup."))
+	return cmp.Or(f.app.CheckReplacedByFile("etcd."), f.app.CheckReplacedByFile("backup."), f.app.CheckReplacedByFile("age-"))
 }
 
 // httpURL returns a flag value that parses an HTTP or HTTPS URL and passes it to set. The error message

@@ -66,6 +66,8 @@ func (f *flags) addDrillFlags() {
 		PlaceHolder("NAME").StringVar(&f.options.Store)
 	f.app.Flag("snapshot", "Path to a snapshot file to restore, instead of using --config.file. It may be compressed.").
 		PlaceHolder("FILE").SetValue(absolutePath(&f.options.Snapshot))
+	f.app.Flag("age-identity-file", "File with the private keys for snapshots that are encrypted with age. "+
+		"(default: the store's age_identity_file)").PlaceHolder("FILE").StringVar(&f.options.AgeIdentityFile)
 	f.app.Flag("directory",
 		"Directory for temporary data (required). It must have room for three times the snapshot size plus 256 MiB. "+
 			"The data is only readable by the current user and is removed afterward.").

@@ -58,6 +58,7 @@ type Store struct {
 	mu          sync.Mutex
 	history     history
 	lastRefresh StoreStatus           // result of the latest Refresh, without the per-file results
+	failedTime  time.Time             // Time of the file that last failed verification, or zero if one has passed since
 	stalledRead error                 // set if the latest verification stalled
 	files       []File                // newest first
 	states      map[string]*fileState // by File.key
@@ -145,7 +146,7 @@ func (p *Problem) Error() string { return p.Reason + ": " + p.Err.Error() }
 // isLimitation reports whether the problem is a limitation of the verification rather than a defect
 // in the file.
 func (p *Problem) isLimitation() bool {
-	return slices.Contains([]string{ReasonScratch, ReasonWalkFailed, ReasonTooLarge, ReasonFormat}, p.Reason)
+	return slices.Contains([]string{ReasonScratch, ReasonWalkFailed, ReasonTooLarge, ReasonFormat, ReasonNoKey}, p.Reason)
 }
 
 // problem returns a Problem whose error is formatted with fmt.Errorf.
@@ -178,6 +179,7 @@ const (
 	ReasonWalkFailed = "walk_failed"
 	ReasonTooLarge   = "too_large"
 	ReasonFormat     = "unsupported_format"
+	ReasonNoKey      = "no_age_identity"
 
 	// Found by comparing the file with the cluster.
 	ReasonOtherCluster = "other_cluster"

@@ -6,6 +6,7 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/rsa"
@@ -311,15 +312,16 @@ func TestWithoutScratch(t *testing.T) {
 	}
 }
 
-// TestUnsupportedFormat checks that a file in an unsupported format is neither valid nor invalid.
+// TestUnsupportedFormat checks that a file in an unsupported format counts toward the backup age, but is neither
+// valid nor invalid.
 func TestUnsupportedFormat(t *testing.T) {
 	const zstdWithHugeWindow = "\x28\xb5\x2f\xfd\x00\xa0\x09\x00\x00x"
 
 	for _, content := range []string{xzMagic + " and more", zstdWithHugeWindow} {
 		f := newFixture(t, Config{})
-		f.write("a.db", []byte(content), time.Hour)
+		f.write("a.db.xz", []byte(content), time.Hour)
 
-		if r := f.refreshAndExpect("a.db", "", ReasonFormat); r.Newest.Invalid() || r.NewestUnverified != nil {
+		if r := f.refreshAndExpect("a.db.xz", "", ReasonFormat); r.Newest.Invalid() || r.NewestUnverified == nil {
 			t.Errorf("unexpected status %+v", r)
 		}
 	}
@@ -400,10 +402,47 @@ func TestFileBeingWritten(t *testing.T) {
 	f.write("new.db", good, 0)
 	f.refreshAndExpect("new.db", "new.db", "")
 
-	f.write("newer.db", good[:snapshotPageSize], 0)
+	// The size of a compressed file does not show whether it is complete.
+	f.now = f.now.Add(time.Second)
+	f.write("new.db.zst", zstdCompressed(good)[:1000], 0)
 	f.refreshAndExpect("new.db", "new.db", "")
+	f.write("new.db.zst", zstdCompressed(good), 0)
+	f.refreshAndExpect("new.db.zst", "new.db.zst", "")
+
+	f.write("newer.db", good[:snapshotPageSize], 0)
+	f.refreshAndExpect("new.db.zst", "new.db.zst", "")
 	f.now = f.now.Add(settleTime)
-	f.refreshAndExpect("newer.db", "new.db", ReasonTruncated) // the copy never finished
+	f.refreshAndExpect("newer.db", "new.db.zst", ReasonTruncated) // the copy never finished
+}
+
+// TestWaitingForVerification checks which files count toward the backup age before they have been read.
+func TestWaitingForVerification(t *testing.T) {
+	f := newFixture(t, Config{})
+	good := etcdSnapshot(t)
+	expectWaiting := func(want string) {
+		t.Helper()
+		must(t, f.store.Refresh(t.Context()))
+		if got := cmp.Or(f.store.Status().NewestUnverified, &File{}); got.Name != want {
+			t.Fatalf("the unverified file that counts is %q, want %q", got.Name, want)
+		}
+	}
+
+	f.store.AssumeComplete = true
+	f.write("1.db", good, 5*time.Hour)
+	f.refreshAndExpect("1.db", "1.db", "")
+	f.write("2.db", good, 4*time.Hour)
+	f.write("3.db", withFlippedBit(good), 3*time.Hour)
+	expectWaiting("3.db")
+
+	_, err := f.store.verifyWithLimit(t.Context(), *f.store.Status().Newest)
+	must(t, err)
+	expectWaiting("2.db")
+
+	// A job that keeps writing bad files must not look healthy while they are being read.
+	f.write("4.db", withFlippedBit(good), 2*time.Hour)
+	expectWaiting("2.db")
+	f.refreshAndExpect("4.db", "2.db", ReasonChecksum)
+	expectWaiting("")
 }
 
 // TestLeftovers checks that temporary files left by a killed process do not count as backups.

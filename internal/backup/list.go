@@ -33,8 +33,11 @@ var (
 	temporaryName = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
 	// deltaName matches the incremental backups that etcd-druid writes between full snapshots.
 	deltaName = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)
-	// opaqueName matches encrypted files and unsupported compression formats, which cannot be inspected.
+	// opaqueName matches encrypted files and unsupported compression formats.
 	opaqueName = regexp.MustCompile(`\.(aes|age|enc|gpg|pgp|lz4|xz)$`)
+	// packedName matches the names that say that a compressed or encrypted file is a snapshot, such as the
+	// remediator's NAME.db.zst.age and talos-backup's NAME.snap.age.
+	packedName = regexp.MustCompile(`\.(db|snap)\.(age|lz4|xz|zst|zst\.age)$`)
 
 	digits = regexp.MustCompile(`\d+`)
 )
@@ -151,7 +154,7 @@ func (s *Store) noMatchProblem(fileCount int) *Problem {
 	}
 
 	return problem(ReasonNoMatch,
-		"found %s, but no complete snapshot that matches %s; encrypted files require verify: false",
+		"found %s, but no complete snapshot that matches %s; encryption other than age requires verify: false",
 		english.Plural(fileCount, "file", ""), pattern)
 }
 
@@ -173,8 +176,8 @@ func (s *Store) matchesByName(f File) bool {
 
 	// If verification is off, encrypted files are accepted by name. If the path is a glob, every listed
 	// file already matches it.
-	isAssumedSnapshot := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaqueName.MatchString(name)
-	return matches || isAssumedSnapshot || s.Config.Glob
+	isAssumedSnapshot := packedName.MatchString(name) || (!s.Config.Verify && opaqueName.MatchString(name))
+	return matches || (isAssumedSnapshot && s.Config.Pattern == DefaultPattern) || s.Config.Glob
 }
 
 // seriesKey identifies a file's series: the files whose names differ only in their numbers. Such
@@ -254,8 +257,9 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 // sniff reports whether a file begins with a snapshot header. An error means that the file could not be read.
 func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error) {
 	r, err := s.open(ctx, f, progress)
-	if _, isProblem := errors.AsType[*Problem](err); isProblem {
-		return false, nil
+	if p, isProblem := errors.AsType[*Problem](err); isProblem {
+		// An age file that cannot be decrypted may hold a snapshot.
+		return path.Ext(f.Name) == ".age" && p.Reason != ReasonNotSnapshot, nil
 	}
 	if err != nil {
 		return false, err

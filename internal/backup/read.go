@@ -27,9 +27,9 @@ const (
 // errStalled means that a store has stopped responding.
 var errStalled = fmt.Errorf("no response within %s", stallTimeout)
 
-// Reader reads the decompressed snapshot from a backup file.
+// Reader reads the decrypted and decompressed snapshot from a backup file.
 type Reader struct {
-	// Compression is gzip, zstd, bzip2, zip, tar, a combination such as tar+gzip, or empty.
+	// Compression is gzip, zstd, bzip2, zip, tar, age, a combination such as zstd+age, or empty.
 	Compression string
 
 	source    *source
@@ -101,9 +101,9 @@ func (s *Store) open(ctx context.Context, f File, progress func()) (*Reader, err
 
 	r.cleanups = append(r.cleanups, func() { _ = file.Close() })
 	r.source = &source{ctx: ctx, file: file, limiter: s.limiter, stallTimer: stallTimer, progress: progress}
-	if err := r.unpack(); err != nil {
+	if err := r.unpack(s.Config.AgeIdentityFile); err != nil {
 		r.Close()
-		return nil, err
+		return nil, r.classifyError(err)
 	}
 	return r, nil
 }

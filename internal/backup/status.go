@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// settleTime is how long a file must remain unchanged to count as complete. A file that has a valid
-	// size for a snapshot is read immediately. However, some tools preallocate space before copying, so such
-	// a file counts as invalid only after it has remained unchanged for shortSettleTime.
+	// A file is read at once, but a failure counts only after the file has remained unchanged for settleTime, because
+	// its writer may not have finished. A file that has a valid size for a snapshot waits only for shortSettleTime,
+	// in case its writer has preallocated the space.
 	settleTime      = time.Minute
 	shortSettleTime = 10 * time.Second
 
@@ -46,13 +46,13 @@ type StoreStatus struct {
 	ListedAt    time.Time // time of the last listing, or zero if there has been none
 	Err         error     // why the store is down; if set, the other fields may be stale
 	FileCount   int       // number of files that may be snapshots
-	Newest      *File     // newest fully written file
+	Newest      *File     // newest file that does not appear to be still growing
 	NewestValid *File     // newest valid snapshot that is not known to be from another cluster
 	Problems    []Problem // problems with the newest file and with unusable directory entries
 
 	// NewestUnverified is a file that is newer than NewestValid and counts toward the backup age even though it is not
-	// known to be valid. A file qualifies if only its checksum could be verified, if the store has
-	// verify: false, or if the store is still waiting for its first result. Empty files never qualify.
+	// known to be valid. A file qualifies if it could not be fully verified, for example without its key, if the
+	// store has verify: false, or if it is waiting for its verification. Empty files never qualify.
 	NewestUnverified *File
 
 	Usage *usage.Usage // space usage of the most recently read valid snapshot, or nil
@@ -168,7 +168,7 @@ func (s *Store) logOnce(f File, state *fileState, p Problem) {
 	}
 }
 
-// Verify reads complete files, newest first, until it reaches a valid snapshot. It reports whether a new
+// Verify reads files, newest first, until it reaches a valid snapshot. It reports whether a new
 // valid snapshot was found. A file is read again only if the previous attempt could not verify it.
 // Verify does nothing if Config.Verify is false.
 func (s *Store) Verify(ctx context.Context) (found bool) {
@@ -220,44 +220,55 @@ func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err er
 	return err == nil && v.Valid(), nil
 }
 
+// candidates returns the files that determine the store's status, with their results attached. It starts with the
+// newest file and ends with the newest valid snapshot, if there is one. The caller must hold s.mu.
+func (s *Store) candidates() []File {
+	var files []File
+	for _, f := range s.files {
+		state := s.states[f.key()]
+		if f.Problem != nil || (state.mayBeGrowing && !s.hasSettled(f, state)) {
+			continue
+		}
+
+		// Search longer among recent files, which determine whether the store has a recent backup.
+		maxFiles := maxInvalid
+		if isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval; isRecent {
+			maxFiles = maxRecentInvalid
+		}
+		if len(files) >= maxFiles && !state.verification.Valid() {
+			continue
+		}
+
+		f = s.attachResults(f)
+		files = append(files, f)
+		if f.Valid() {
+			break
+		}
+	}
+	return files
+}
+
 // nextToVerify returns the next file to verify, if any. It also logs problems with files that are already verified.
 func (s *Store) nextToVerify(ctx context.Context) (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	skipped := 0
-	for _, f := range s.files {
+	for _, f := range s.candidates() {
 		state := s.states[f.key()]
-		if f.Problem != nil || !s.isComplete(f, state) {
-			continue
-		}
-
-		// Search longer among recent files, which determine whether the store has a recent backup.
-		maxSkipped := maxInvalid
-		if isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval; isRecent {
-			maxSkipped = maxRecentInvalid
-		}
-		if skipped >= maxSkipped {
-			break
-		}
 		if s.checkDue(ctx, state) {
 			return f, true
 		}
 
-		f = s.attachResults(f)
 		if f.Verification.Valid() {
 			for _, p := range s.history.problems(f) {
 				s.logOnce(f, state, p)
 			}
 		}
 
-		// Stop at the first valid snapshot. Also stop if only the checksum could be verified or the store has
-		// stalled, since reading older files would run into the same problem.
-		isOnlyChecksummed := f.Verification.hasValidChecksum() && f.Verification.SkipReason != nil
-		if f.Valid() || isOnlyChecksummed || errors.Is(state.err, errStalled) {
+		// Reading older files would run into the same problem.
+		if f.Verification.Skipped() || errors.Is(state.err, errStalled) {
 			break
 		}
-		skipped++
 	}
 	return File{}, false
 }
@@ -270,11 +281,12 @@ func (s *Store) checkDue(ctx context.Context, state *fileState) bool {
 	}
 
 	v := state.verification
-	if v == nil {
-		return true
+	if !v.Skipped() {
+		return v == nil
 	}
-	if v.SkipReason == nil || v.SkipReason.Reason != ReasonScratch {
-		return false
+	if v.SkipReason.Reason != ReasonScratch {
+		// The identity file may have been corrected. If not, only the file's header is read.
+		return v.SkipReason.Reason == ReasonNoKey && s.Config.AgeIdentityFile != ""
 	}
 
 	state.retryAt = s.now().Add(minBackoff)
@@ -299,7 +311,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 	}
 
 	// A recently changed file may be invalid only because it is still being written, so try again later.
-	mayBeGrowing := err == nil && v.Problem != nil && s.unchangedFor(state) < shortSettleTime
+	mayBeGrowing := err == nil && v.Problem != nil && !s.hasSettled(f, state)
 	if mayBeGrowing || errors.Is(err, errChanged) {
 		state.mayBeGrowing = true
 		state.retryAt = s.now().Add(shortSettleTime)
@@ -317,6 +329,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 	state.verification = &v
 	switch {
 	case v.Problem != nil:
+		s.failedTime = f.Time
 		s.log.Warn("snapshot verification failed", "file", f.Name, "reason", v.Problem.Reason, "err", v.Problem.Err)
 	case v.SkipReason != nil:
 		s.logOnce(f, state, *v.SkipReason)
@@ -332,6 +345,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 // recordValid logs a snapshot that has passed verification. Unless the snapshot is from another cluster,
 // it also becomes the source of the reported space usage. The caller must hold s.mu.
 func (s *Store) recordValid(f File) {
+	s.failedTime = time.Time{}
 	v := f.Verification
 	s.log.Info("snapshot verified", "file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
 
@@ -342,21 +356,14 @@ func (s *Store) recordValid(f File) {
 	}
 }
 
-// isComplete reports whether a file is no longer being written.
-func (s *Store) isComplete(f File, state *fileState) bool {
+// hasSettled reports whether a file has been unchanged for so long that it is no longer being written. Objects in
+// an object store appear atomically, so they have always settled, as have all files if AssumeComplete is set.
+func (s *Store) hasSettled(f File, state *fileState) bool {
+	wait := settleTime
 	if isCompleteSize(f.Size) {
-		return !state.mayBeGrowing || s.unchangedFor(state) >= shortSettleTime
+		wait = shortSettleTime
 	}
-	return s.unchangedFor(state) >= settleTime
-}
-
-// unchangedFor returns how long a file has been unchanged. Objects in an object store appear atomically,
-// so they always count as unchanged for settleTime, as do all files if AssumeComplete is set.
-func (s *Store) unchangedFor(state *fileState) time.Duration {
-	if s.AssumeComplete || s.bucket != nil {
-		return settleTime
-	}
-	return s.now().Sub(state.unchangedSince)
+	return s.AssumeComplete || s.bucket != nil || s.now().Sub(state.unchangedSince) >= wait
 }
 
 // attachResults returns f with its Verification and Comparison set. A valid snapshot is compared with
@@ -384,24 +391,17 @@ func (s *Store) Status() StoreStatus {
 		status.Err = s.stalledRead
 	}
 
-	for _, f := range s.files { // newest first
+	for _, f := range s.files {
 		if f.Problem != nil {
 			status.addProblems(*f.Problem)
-			continue
+		} else {
+			status.FileCount++
 		}
-		status.FileCount++
+	}
 
-		if status.NewestValid != nil {
-			continue // older files only need to be counted
-		}
+	for _, f := range s.candidates() {
 		state := s.states[f.key()]
-		if !s.isComplete(f, state) {
-			continue
-		}
-		f = s.attachResults(f)
-
-		isNewest := status.Newest == nil
-		if isNewest {
+		if status.Newest == nil {
 			status.Newest = &f
 			status.addProblems(s.problems(f, state)...)
 		}
@@ -411,7 +411,7 @@ func (s *Store) Status() StoreStatus {
 
 		if f.Valid() {
 			status.NewestValid = &f
-		} else if status.NewestUnverified == nil && s.countsAsUnverified(f, state, isNewest && status.Err == nil) {
+		} else if status.NewestUnverified == nil && s.countsAsUnverified(f, state, status.Err == nil) {
 			status.NewestUnverified = &f
 		}
 	}
@@ -424,19 +424,14 @@ func (s *Store) Status() StoreStatus {
 }
 
 // countsAsUnverified reports whether a file that is not known to be valid still counts toward the
-// backup age. See StoreStatus.NewestUnverified. isNext is true for the newest file of a store that is up.
-func (s *Store) countsAsUnverified(f File, state *fileState, isNext bool) bool {
-	if f.Verification.hasValidChecksum() && !f.Invalid() {
-		return true
-	}
-	if f.Size == 0 {
-		return false
-	}
+// backup age. See StoreStatus.NewestUnverified.
+func (s *Store) countsAsUnverified(f File, state *fileState, isStoreUp bool) bool {
+	// A file that follows a bad one must pass first. Otherwise, a job that writes bad files faster than they can be
+	// read would always have a recent backup.
+	followsFailure := !s.failedTime.IsZero() && f.Time.After(s.failedTime)
+	isWaiting := isStoreUp && f.Verification == nil && state.err == nil && !followsFailure
 
-	isUnread := f.Verification == nil && state.err == nil
-	hasSeenValidSnapshot := s.usage != nil
-	awaitsFirstResult := isNext && isUnread && !hasSeenValidSnapshot
-	return !s.Config.Verify || awaitsFirstResult
+	return f.Size != 0 && (!s.Config.Verify || f.Verification.Skipped() || isWaiting)
 }
 
 // addProblems appends each problem unless s already has a problem with the same reason.

@@ -6,6 +6,7 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/bzip2"
 	"compress/flate"
 	"encoding/binary"
@@ -59,57 +60,59 @@ const (
 var errNotInArchive = problem(ReasonNotSnapshot,
 	"found no etcd snapshot in the archive (only the first %d MiB are searched)", maxArchiveSearchBytes>>20)
 
-// unpack detects the compression and archive formats from the first bytes and sets r.content. A plain
+// unpack detects the encryption, compression, and archive formats from the first bytes and sets r.content. A plain
 // snapshot starts with page ID 0 (eight zero bytes), so it cannot be mistaken for any of these formats.
-func (r *Reader) unpack() error {
-	in := bufio.NewReaderSize(r.source, readBufferSize)
+func (r *Reader) unpack(ageIdentityFile string) error {
+	in, err := r.decrypt(bufio.NewReaderSize(r.source, readBufferSize), ageIdentityFile)
+	if err != nil {
+		return err
+	}
+
 	magic, _ := in.Peek(len(xzMagic)) // the longest magic number; a short file returns fewer bytes
 	begins := func(prefix string) bool { return bytes.HasPrefix(magic, []byte(prefix)) }
 	isSkippableFrame := len(magic) >= len(zstdMagic) && binary.LittleEndian.Uint32(magic)&^0xf == zstdSkippableMagic
 
 	var content io.Reader = in
-	var err error
 	switch {
 	case begins(gzipMagic):
-		r.Compression = "gzip"
+		r.addFormat("gzip")
 		content, err = gzip.NewReader(in)
 	case begins(zstdMagic), isSkippableFrame:
-		r.Compression = "zstd"
+		r.addFormat("zstd")
 		content, err = r.unzstd(in)
 	case begins(bzip2Magic):
-		r.Compression = "bzip2"
+		r.addFormat("bzip2")
 		content = bzip2.NewReader(in)
 	case begins(zipMagic):
-		r.Compression = "zip"
+		r.addFormat("zip")
 		content, err = unzip(in)
 	case begins(xzMagic), begins(lz4Magic):
 		err = problem(ReasonFormat, "xz and lz4 are not supported: use gzip, zstd or bzip2, or set verify: false")
 	}
 
 	if err != nil {
-		return r.classifyError(err)
+		return err
 	}
 	r.content = bufio.NewReaderSize(content, readBufferSize)
 
 	// Peek reports a read error only once, so handle the error here.
 	head, err := r.content.Peek(tarBlockSize)
 	if r.isReadFailure(err) {
-		return r.classifyError(err)
+		return cmp.Or(r.source.err, err)
 	}
 
 	if !isTarHeader(head) {
 		return nil
 	}
 
-	if r.Compression == "" {
-		r.Compression = "tar"
-	} else {
-		r.Compression = "tar+" + r.Compression
-	}
-	if r.content, err = untar(r.content); err != nil {
-		return r.classifyError(err)
-	}
-	return nil
+	r.addFormat("tar")
+	r.content, err = untar(r.content)
+	return err
+}
+
+// addFormat records a format that was found inside the formats so far.
+func (r *Reader) addFormat(name string) {
+	r.Compression = strings.TrimSuffix(name+"+"+r.Compression, "+")
 }
 
 // isTarHeader reports whether head is the first block of a tar archive.

@@ -40,10 +40,8 @@ type Verification struct {
 // Valid reports whether the snapshot was fully verified and no problem was found. v may be nil.
 func (v *Verification) Valid() bool { return v != nil && v.Problem == nil && v.SkipReason == nil }
 
-// hasValidChecksum reports whether the checksum matched and no other defect was found.
-func (v *Verification) hasValidChecksum() bool {
-	return v != nil && v.Problem == nil && v.SHA256 != [32]byte{}
-}
+// Skipped reports whether the file was read, but could not be fully verified. v may be nil.
+func (v *Verification) Skipped() bool { return v != nil && v.SkipReason != nil }
 
 // Warnings returns the conditions that would keep a restored cluster from working until an operator
 // intervenes. quota is the restored members' quota in bytes, or 0 if unknown.
@@ -76,6 +74,11 @@ func (v *Verification) Warnings(quota int64) []Problem {
 // VerifyFile verifies a local file, following symlinks. A compressed file is unpacked in $TMPDIR or
 // /var/tmp. An error means that the file could not be read.
 func VerifyFile(ctx context.Context, path string) (Verification, error) {
+	return VerifyFileWithKey(ctx, path, "")
+}
+
+// VerifyFileWithKey is like VerifyFile, but decrypts an age file with the keys in ageIdentityFile.
+func VerifyFileWithKey(ctx context.Context, path, ageIdentityFile string) (Verification, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Verification{}, err
@@ -86,7 +89,7 @@ func VerifyFile(ctx context.Context, path string) (Verification, error) {
 		return Verification{Problem: f.Problem}, nil
 	}
 
-	s := &Store{verifySlot: make(chan struct{}, 1)}
+	s := &Store{Config: Config{AgeIdentityFile: ageIdentityFile}, verifySlot: make(chan struct{}, 1)}
 	return s.verifyFile(ctx, f, func() {})
 }
 

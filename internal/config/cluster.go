@@ -360,7 +360,8 @@ type Backup struct {
 	Pattern string `yaml:"pattern" default:"\"*.db\""`
 	// Expected interval between snapshots.
 	Interval time.Duration `yaml:"interval" default:"24h"`
-	// How often the exporter lists the files in the store. Defaults to 30s for `path` and 5m for `objstore`.
+	// How often the exporter lists the files in the store. Defaults to 30s for `path` and 5m for `objstore`. The
+	// exporter lists them at least twice per `interval`.
 	CheckInterval time.Duration `yaml:"check_interval"`
 	// Whether the exporter verifies the newest snapshot. The remediator and the restore drill always verify the
 	// snapshots that they use.
@@ -376,6 +377,10 @@ type Backup struct {
 	// Directory in which compressed and remote snapshots are packed and unpacked. Defaults to `$TMPDIR`, or to
 	// `/var/tmp` if the variable is not set. The restore drill uses its `--directory` flag instead.
 	ScratchDirectory string `yaml:"scratch_directory" type:"directory"`
+	// File with the private keys for snapshots that are encrypted with age, as written by `age-keygen`. The exporter
+	// and the restore drill read it each time they open such a snapshot. Without the right key, the snapshot counts
+	// toward the age of the backups but is not verified.
+	AgeIdentityFile string `yaml:"age_identity_file" type:"file"`
 	// File to which `etcd_restore_drill` writes its result.
 	DrillResultFile string `yaml:"drill_result_file" type:"file"`
 	// Expected interval between restore drills. Applies only if `drill_result_file` is set.
@@ -424,6 +429,9 @@ func (b *Backup) check(at location) {
 			b.CheckInterval = 5 * time.Minute
 		}
 	}
+
+	// A backup must be seen before the previous one is two intervals old, or the store would look stale.
+	b.CheckInterval = min(b.CheckInterval, max(b.Interval/2, time.Second))
 
 	b.Glob = isGlob(b.Path)
 	for name, pattern := range map[string]string{"path": b.Path, "pattern": b.Pattern} {

@@ -36,6 +36,8 @@ type Options struct {
 	Store      string
 	Snapshot   string
 
+	AgeIdentityFile string // by default the store's age_identity_file
+
 	Directory  string        // parent of the temporary working directory
 	ResultFile string        // by default the store's drill_result_file
 	Timeout    time.Duration // for the whole drill
@@ -77,6 +79,7 @@ func New(o Options, output io.Writer, log *slog.Logger) (*Drill, error) {
 
 	cfg.Verify = true
 	cfg.ScratchDirectory = o.Directory
+	cfg.AgeIdentityFile = cmp.Or(o.AgeIdentityFile, cfg.AgeIdentityFile)
 	store, err := backup.New(cfg, log)
 	if err != nil {
 		return nil, fmt.Errorf("backup store %s: %w", cfg.Name, err)
@@ -210,12 +213,16 @@ func (d *Drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
 
+	// A file that counts as a backup must not be passed over, or the result would be about another one.
 	status := d.store.Status()
+	if f := status.NewestUnverified; f != nil && f.Verification.Skipped() {
+		return nil, fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.SkipReason)
+	}
 	if status.NewestValid == nil {
 		return nil, d.noValidSnapshotError(status)
 	}
 	if status.NewestValid.Name != status.Newest.Name {
-		d.log.Warn("the newest snapshot is invalid or cannot be verified, using an older one",
+		d.log.Warn("the newest snapshot is invalid or unreadable, using an older one",
 			"newest", status.Newest.Name, "used", status.NewestValid.Name)
 	}
 	d.result.Snapshot = status.NewestValid.Name
@@ -228,11 +235,6 @@ func (d *Drill) noValidSnapshotError(status backup.StoreStatus) error {
 	for _, p := range status.Problems {
 		if p.Reason == backup.ReasonUnreadable {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
-		}
-	}
-	for _, f := range []*backup.File{status.Newest, status.NewestUnverified} {
-		if f != nil && f.Verification != nil && f.Verification.SkipReason != nil {
-			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.SkipReason)
 		}
 	}
 

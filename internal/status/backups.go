@@ -88,7 +88,8 @@ func (r *Report) addStore(cfg backup.Config, state backup.StoreStatus, perMember
 	}
 }
 
-const stepUnverified = "Check the store and the scratch directory. A large backup may need more time (--timeout for status)."
+const stepUnverified = "Check the store, the age identity file, and the scratch directory. " +
+	"A large backup may need more time (--timeout for status)."
 
 // isAwaitingVerification reports whether the store's newest backup has yet to be read.
 func isAwaitingVerification(cfg backup.Config, state backup.StoreStatus) bool {
@@ -134,6 +135,8 @@ func newestFile(cfg backup.Config, state backup.StoreStatus) *File {
 		f.Valid.Reason = "verification is disabled"
 	case isAwaitingVerification(cfg, state):
 		f.Valid.Reason = "the verification has not finished"
+	case newest.Verification.Skipped():
+		f.Valid.Reason = newest.Verification.SkipReason.Err.Error()
 	default:
 		f.Valid.Reason = "the file could not be read completely"
 	}

@@ -73,7 +73,7 @@ func (r Result) verdict() string {
 
 // Run verifies the files, prints the results as text or JSON, and reports whether all files are valid. If
 // contents is set, the text output also shows what takes up space.
-func Run(ctx context.Context, files []string, output string, contents bool, out io.Writer) (bool, error) {
+func Run(ctx context.Context, files []string, ageIdentityFile, output string, contents bool, out io.Writer) (bool, error) {
 	if contents && len(files) > 2 {
 		return false, errors.New("--contents takes one snapshot, or two to compare")
 	}
@@ -81,7 +81,7 @@ func Run(ctx context.Context, files []string, output string, contents bool, out 
 	valid := true
 	var results []Result
 	for _, name := range files {
-		r := verify(ctx, name)
+		r := verify(ctx, name, ageIdentityFile)
 		if ctx.Err() != nil {
 			return false, fmt.Errorf("interrupted while reading %s", name)
 		}
@@ -132,11 +132,11 @@ func writeResults(out io.Writer, results []Result) error {
 }
 
 // verify verifies one file.
-func verify(ctx context.Context, name string) Result {
-	v, err := backup.VerifyFile(ctx, name)
+func verify(ctx context.Context, name, ageIdentityFile string) Result {
+	v, err := backup.VerifyFileWithKey(ctx, name, ageIdentityFile)
 
 	r := Result{File: name, Valid: err == nil && v.Valid(), SnapshotBytes: v.Size, Compression: v.Compression}
-	if info, err := os.Stat(name); err == nil { // otherwise, VerifyFile has failed too
+	if info, err := os.Stat(name); err == nil { // otherwise, the verification has failed too
 		r.SizeBytes = info.Size()
 	}
 	if v.SHA256 != [32]byte{} {

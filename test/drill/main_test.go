@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/tools/lab"
 	"github.com/etcdops/etcdops/tools/lab/stack"
@@ -75,7 +77,7 @@ func newTestDir(t *testing.T) testDir {
   - name: prod
     endpoints: [http://127.0.0.1:2379]
     backups:
-      - {name: local, path: backups, drill_result_file: state/local.json}
+      - {name: local, path: backups, drill_result_file: state/local.json, age_identity_file: age.key}
       - {name: offsite, path: elsewhere}
 `
 	must(t, os.WriteFile(s.path("etcdops.yml"), []byte(config), 0o600))
@@ -209,6 +211,36 @@ func TestFile(t *testing.T) {
 	must(t, err)
 	if !result.Success || result.Snapshot != filepath.Base(name) {
 		t.Errorf("got %+v, want a success for %s", result, filepath.Base(name))
+	}
+}
+
+// TestEncrypted checks that a drill without the key neither runs nor falls back to an older, plain snapshot.
+func TestEncrypted(t *testing.T) {
+	good := newSnapshot(t, lab.DefaultVersion, nil)
+	s := newTestDir(t).with(t, "old.db", good)
+	before, _ := s.run(t, exitSuccess)
+
+	identity, err := age.GenerateX25519Identity()
+	must(t, err)
+	var encrypted bytes.Buffer
+	w, err := age.Encrypt(&encrypted, identity.Recipient())
+	must(t, err)
+	_, err = w.Write(good)
+	must(t, err, w.Close(), os.WriteFile(s.path("backups/new.db.age"), encrypted.Bytes(), 0o600))
+
+	if after, log := s.run(t, exitNotRun); !reflect.DeepEqual(after, before) || !strings.Contains(log, "no_age_identity") {
+		t.Errorf("got %+v, want an unchanged result and a reason:\n%s", after, log)
+	}
+
+	must(t, os.WriteFile(s.path("age.key"), []byte(identity.String()), 0o600))
+	if result, _ := s.run(t, exitSuccess); result.Snapshot != "new.db.age" || result.Keys != snapshotKeys {
+		t.Errorf("got %+v, want %d keys from new.db.age", result, snapshotKeys)
+	}
+
+	status, log := runProgram(t,
+		"--snapshot="+s.path("backups/new.db.age"), "--age-identity-file="+s.path("age.key"), "--directory="+s.path("work"))
+	if status != exitSuccess {
+		t.Errorf("exit status %d:\n%s", status, log)
 	}
 }
 

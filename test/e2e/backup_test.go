@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -231,6 +232,44 @@ func TestBackupStores(t *testing.T) {
 	s3.Close()
 	e.awaitSeries(t, "the object store is down", "/metrics", `backup_store_up{store="s3"} 0`, `backup_verified{store="s3"} 1`)
 	check(t, e.hides(t, accessKey, secretKey), e.reload(t).has(http.StatusOK))
+}
+
+// TestAgeBackups reads a new encrypted backup without a key, with a missing identity file, and once that file exists.
+func TestAgeBackups(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	putKeys(t, l, "/registry/", 50)
+	identity, err := age.GenerateX25519Identity()
+	must(t, err)
+
+	var encrypted bytes.Buffer
+	w, err := age.Encrypt(&encrypted, identity.Recipient())
+	must(t, err)
+	_, err = w.Write(takeSnapshot(t, l, filepath.Join(t.TempDir(), "a.db")))
+	must(t, err, w.Close())
+
+	dir := t.TempDir()
+	file := filepath.Join(dir, "talos.snap.age")
+	taken := time.Now().Truncate(time.Second)
+	must(t, os.WriteFile(file, encrypted.Bytes(), 0o600), os.Chtimes(file, taken, taken))
+
+	flags := []string{"--etcd.endpoints=" + l.Endpoints()[0], "--backup.path=" + dir}
+	runStatus(t, flags, exitUnknown, "UNKNOWN: A backup could not be verified", "no_age_identity")
+	check(t, runExporter(t, "verify-snapshot", file).has(1, "UNKNOWN: no_age_identity"))
+
+	keyFile := filepath.Join(t.TempDir(), "age.key")
+	flags = append(flags, "--age-identity-file="+keyFile)
+	e := startExporter(t, flags...)
+	e.awaitSeries(t, "the backup counts without a verdict", "/metrics",
+		`backup_problem{reason="no_age_identity"} 1`,
+		fmt.Sprintf("backup_accepted_timestamp_seconds %d", taken.Unix()),
+		"backup_verified none",
+	)
+
+	write(t, keyFile, identity.String())
+	e.awaitSeries(t, "the backup is verified", "/metrics", verifiedSeries(dir, 50, 51)...)
+	runStatus(t, flags, exitHealthy, "talos.snap.age")
+	check(t, e.hides(t, identity.String()), runExporter(t, "verify-snapshot", "--age-identity-file="+keyFile, file).has(0, "valid"))
 }
 
 // TestEncryptedBackups monitors a file that cannot be verified and a newer, empty file from a failed job.

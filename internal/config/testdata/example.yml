@@ -25,6 +25,7 @@ clusters:
         time_zone: Europe/Berlin
         max_bytes_per_second: 50MiB
         scratch_directory: /var/tmp
+        age_identity_file: /etc/etcdops/age.key
         drill_result_file: /var/lib/etcd_restore_drill/local.json
         drill_interval: 7d
       - name: offsite
