@@ -170,6 +170,9 @@ func (c *Cluster) Preflight(ctx context.Context, o *etcd.Observation, request Re
 	case config.ActionRescue:
 		kinds = []string{StepSnapshot}
 		r.checks = []check{{name: "permission", test: checkPermission}, {name: "store", test: checkRescueDirectory}}
+	case config.ActionSnapshot:
+		kinds = []string{StepSnapshot}
+		r.checks = []check{{name: "permission", test: checkPermission}, {name: "store", test: checkBackupStore}}
 	case config.ActionRecoverSpace:
 		kinds = []string{StepCompact, StepDefrag, StepDisarm}
 	}

@@ -15,13 +15,13 @@ import (
 // partialPrefix begins the name of a file that is still being written. Backup stores ignore such files.
 const partialPrefix = ".partial-"
 
-// writeDurably creates a private file in dir, which gets its final name only if write succeeds. Several processes
-// may write to the directory at once, so each one locks its own temporary file.
-func writeDurably(dir *os.Root, name string, write func(*os.File) error) error {
+// writeDurably creates a file in dir, which gets the name that write returns only if write succeeds. Several
+// processes may write to the directory at once, so each one locks its own temporary file.
+func writeDurably(dir *os.Root, mode fs.FileMode, write func(*os.File) (name string, err error)) error {
 	removeAbandonedFiles(dir)
 
 	partial := partialPrefix + rand.Text()
-	file, err := dir.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := dir.OpenFile(partial, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -33,9 +33,11 @@ func writeDurably(dir *os.Root, name string, write func(*os.File) error) error {
 	// If the file system does not support locks, removeAbandonedFiles cannot lock the file either and keeps it.
 	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX)
 
-	if err := write(file); err != nil {
+	name, err := write(file)
+	if err != nil {
 		return err
 	}
+	_ = file.Chmod(mode) // whatever the umask is; some network file systems have no modes
 	if err := file.Sync(); err != nil {
 		return err
 	}
@@ -69,4 +71,17 @@ func removeAbandonedFiles(dir *os.Root) {
 		}
 		_ = file.Close()
 	}
+}
+
+// createUnlinked returns a private temporary file that has no name, so even a killed process leaves nothing behind.
+func createUnlinked(dir string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, ".etcdops-*")
+	if err != nil {
+		return nil, err
+	}
+
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }

@@ -99,7 +99,7 @@ type Step struct {
 	AfterBytes  int64  `json:"after_bytes,omitempty"`
 	Keys        int64  `json:"keys,omitempty"`     // deleted, or saved in a snapshot
 	Revision    int64  `json:"revision,omitempty"` // compacted to, saved in a snapshot, or of the last delete
-	File        string `json:"file,omitempty"`     // path of the snapshot
+	File        string `json:"file,omitempty"`     // path of the snapshot, or its name in an object store
 	Error       string `json:"error,omitempty"`
 
 	memberID  uint64
@@ -167,6 +167,8 @@ func (r *Report) finish(err error) {
 		if len(r.Steps) > 0 {
 			r.Reason = "another actor disarmed the NOSPACE alarm after " + english.Plural(len(r.Steps), "step", "")
 		}
+	case errors.Is(err, errBackupExists):
+		r.Outcome, r.Reason, r.Err = NothingToDo, errBackupExists.Error(), nil
 	case isRefusal:
 		r.Outcome, r.RefusedBy, r.Reason = Refused, refusal.Check, refusal.Reason
 		r.addRefusal(refusal)

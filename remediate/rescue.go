@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
@@ -31,12 +30,16 @@ const (
 
 // planRescue plans a snapshot of a cluster that has lost its quorum.
 func (s *snapshot) planRescue(ctx context.Context) error {
-	// A manual run prefers its store, but falls back to the state directory.
-	s.parent = s.store().Path
-	isUsable := s.isManual() && s.parent != "" && unix.Access(existingAncestor(s.parent), unix.W_OK) == nil
-	if !isUsable && s.BackupPath == "" {
-		s.parent, s.subdirectory = s.Settings.StateDir, rescueDirectory
+	// A manual run prefers its store, but a rescue snapshot is not encrypted and must not end up among files that are.
+	store, _ := s.selectStore()
+	isPlainDirectory := store.Path != "" && s.Settings.Actions.Snapshot.AgeRecipientsFile == ""
+	isUsable := s.isManual() && isPlainDirectory && unix.Access(existingAncestor(store.Path), unix.W_OK) == nil
+
+	s.rescues = directory{parent: s.Settings.StateDir, subdirectory: rescueDirectory}
+	if isUsable || s.BackupPath != "" {
+		s.rescues = directory{parent: store.Path}
 	}
+	s.writer.store = config.Backup{Path: s.rescues.path()}
 
 	var revisions []string
 	for _, m := range s.survivors {
@@ -50,20 +53,19 @@ func (s *snapshot) planRescue(ctx context.Context) error {
 		return nil
 	}
 
-	s.allow(fmt.Sprintf("write a rescue snapshot of the member with the newest data to %s and verify it", s.directory()))
+	s.allow(fmt.Sprintf("write an unencrypted rescue snapshot of the member with the newest data to %s and verify it", s.rescues.path()))
 	s.allow(fmt.Sprintf("delete old rescue snapshots, keeping at least the newest %d and the first of the outage", rescuesToKeep))
 
-	if err := checkRoomForRescue(s.directory(), newest.Status.DBSize); err != nil {
+	if err := checkRoomForRescue(s.rescues.path(), newest.Status.DBSize); err != nil {
 		return Refuse("store", "%v", err)
 	}
 	return nil
 }
 
-// checkRoomForRescue returns an error unless a snapshot leaves enough room for a survivor that shares the disk. The
-// survivor needs space for two files of its write-ahead log, and for any database that a new leader sends it.
+// checkRoomForRescue returns an error unless a snapshot leaves a survivor that shares the disk enough room for any
+// database that a new leader sends it.
 func checkRoomForRescue(dir string, size int64) error {
-	const twoWALFiles = 128e6
-	return checkDirectory(existingAncestor(dir), 2*size, twoWALFiles)
+	return checkRoom(existingAncestor(dir), 2*size)
 }
 
 // checkRescueDirectory refuses if serve could not write a rescue snapshot now.
@@ -73,7 +75,7 @@ func checkRescueDirectory(_ context.Context, r *run, _ *Step) error {
 }
 
 // rescue writes a snapshot of the survivor with the newest data. If that fails, it tries the next one.
-func (s *snapshot) rescue(ctx context.Context, dir *os.Root) error {
+func (s *snapshot) rescue(ctx context.Context) error {
 	var firstErr error
 
 	for _, m := range s.survivors {
@@ -85,10 +87,14 @@ func (s *snapshot) rescue(ctx context.Context, dir *os.Root) error {
 		}
 
 		file := s.newRescueFile(m)
-		err := s.write(ctx, dir, file.name, m)
+		s.writer.member = m
+		s.writer.name = func(*backup.Contents) (string, error) { return file.name, nil }
+
+		w := s.writer
+		_, err := s.write(ctx, func(ctx context.Context, t *transfer) (written, error) { return w.write(ctx, t, s.rescues) })
 		if err == nil {
-			s.cluster.verifiedRescue.Store(filepath.Join(s.directory(), file.name))
-			s.deleteOldRescues(dir, file)
+			s.cluster.verifiedRescue.Store(filepath.Join(s.rescues.path(), file.name))
+			s.deleteOldRescues(ctx, file)
 			return nil
 		}
 		firstErr = cmp.Or(firstErr, err)
@@ -123,12 +129,12 @@ func (s *snapshot) newRescueFile(m etcd.MemberState) rescueFile {
 var rescueNamePattern = regexp.MustCompile(`^(.*)-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
 
 // rescueFiles returns the cluster's rescue snapshots, oldest first.
-func (s *snapshot) rescueFiles() (files []rescueFile) {
-	entries, _ := os.ReadDir(s.directory()) // checkRoomForRescue reports an unusable directory
+func (s *snapshot) rescueFiles(ctx context.Context) (files []rescueFile) {
+	names, _ := s.rescues.list(ctx) // checkRoomForRescue reports an unusable directory
 
-	for _, entry := range entries {
-		parts := rescueNamePattern.FindStringSubmatch(entry.Name())
-		if parts == nil || parts[1] != s.cluster.Config.Name || !entry.Type().IsRegular() {
+	for _, name := range names {
+		parts := rescueNamePattern.FindStringSubmatch(name)
+		if parts == nil || parts[1] != s.cluster.Config.Name {
 			continue
 		}
 
@@ -136,7 +142,7 @@ func (s *snapshot) rescueFiles() (files []rescueFile) {
 		revision, revisionErr := strconv.ParseInt(parts[4], 10, 64)
 		index, indexErr := strconv.ParseUint(parts[5], 10, 64)
 		if errors.Join(timeErr, revisionErr, indexErr) == nil {
-			files = append(files, rescueFile{name: entry.Name(), time: taken, clusterID: parts[3], revision: revision, index: index})
+			files = append(files, rescueFile{name: name, time: taken, clusterID: parts[3], revision: revision, index: index})
 		}
 	}
 
@@ -148,13 +154,13 @@ func (s *snapshot) rescueFiles() (files []rescueFile) {
 func (s *snapshot) findRescue(ctx context.Context, m etcd.MemberState) string {
 	wanted := s.newRescueFile(m)
 
-	for _, f := range s.rescueFiles() {
+	for _, f := range s.rescueFiles(ctx) {
 		if f.clusterID != wanted.clusterID || f.revision != wanted.revision || f.index != wanted.index {
 			continue
 		}
 
 		// The action stays due throughout the outage, so do not read the same file again every time.
-		file := filepath.Join(s.directory(), f.name)
+		file := filepath.Join(s.rescues.path(), f.name)
 		if s.cluster.verifiedRescue.Load() == file {
 			return file
 		}
@@ -172,17 +178,17 @@ func (s *snapshot) findRescue(ctx context.Context, m etcd.MemberState) string {
 //
 // A manual run does not know when the outage began, so it keeps the oldest file instead. It also keeps files with other
 // cluster IDs because all clusters have the same name when there is no configuration file.
-func (s *snapshot) deleteOldRescues(dir *os.Root, written rescueFile) {
-	older := slices.DeleteFunc(s.rescueFiles(), func(f rescueFile) bool {
-		otherCluster := s.isManual() && f.clusterID != written.clusterID
-		return f.name == written.name || otherCluster
+func (s *snapshot) deleteOldRescues(ctx context.Context, newest rescueFile) {
+	older := slices.DeleteFunc(s.rescueFiles(ctx), func(f rescueFile) bool {
+		otherCluster := s.isManual() && f.clusterID != newest.clusterID
+		return f.name == newest.name || otherCluster
 	})
 
 	firstSince := func(t time.Time) int {
 		return slices.IndexFunc(older, func(f rescueFile) bool { return !f.time.Before(t.Truncate(time.Second)) })
 	}
 	firstOfOutage := firstSince(s.QuorumLostAt)
-	firstOfDay := firstSince(written.time.Add(-24 * time.Hour))
+	firstOfDay := firstSince(newest.time.Add(-24 * time.Hour))
 
 	for i, f := range older {
 		isRecent := len(older)-i < rescuesToKeep // the new file counts toward the limit
@@ -190,10 +196,10 @@ func (s *snapshot) deleteOldRescues(dir *os.Root, written rescueFile) {
 			continue
 		}
 
-		if err := dir.Remove(f.name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := s.rescues.remove(ctx, f.name); err != nil {
 			s.warn("store", "cannot delete an old rescue snapshot: "+err.Error())
 		} else {
-			s.log.Info("old rescue snapshot deleted", "file", filepath.Join(s.directory(), f.name))
+			s.log.Info("old rescue snapshot deleted", "file", filepath.Join(s.rescues.path(), f.name))
 		}
 	}
 }

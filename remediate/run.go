@@ -36,6 +36,9 @@ const (
 // errNoAlarm ends a recovery that is not needed, or no longer needed.
 var errNoAlarm = errors.New("there is no NOSPACE alarm")
 
+// errLockIsHeld refuses a run that needs the lock.
+var errLockIsHeld = Refuse("lock", "another process is maintaining this cluster or uploading a backup")
+
 // Request describes a run.
 type Request struct {
 	Action   string // one of the config.Action constants
@@ -72,7 +75,7 @@ type run struct {
 	checks  []check
 
 	observation *etcd.Observation // the newest one
-	lock        *mutate.Lock      // held during maintenance
+	lock        *mutate.Lock      // held during maintenance or an upload
 	toldAt      time.Time         // when progress was last reported
 	announced   int               // how many of report.Checks have been shown or logged
 
@@ -131,6 +134,11 @@ func IsMaintenance(action string) bool {
 	return action == config.ActionPruneEvents || action == config.ActionCompact || action == config.ActionDefrag
 }
 
+// IsSnapshot reports whether an action only reads from etcd. It then needs no election and ignores a pause.
+func IsSnapshot(action string) bool {
+	return action == config.ActionRescue || action == config.ActionSnapshot
+}
+
 func (r *run) endsAlarm() bool {
 	return r.Action == config.ActionRecoverSpace || r.Action == config.ActionDisarm
 }
@@ -152,7 +160,7 @@ func (r *run) functions() (plan, execute func(context.Context) error) {
 	case config.ActionDefrag:
 		return r.planDefrag, r.defrag
 	default:
-		s := &snapshot{run: r}
+		s := &snapshot{run: r, writer: writer{cluster: r.cluster}}
 		return s.plan, s.take
 	}
 }
@@ -210,11 +218,10 @@ func (r *run) allow(line string, steps ...*Step) {
 
 // beginMaintenance takes the lock once the cluster is stable. Only a manual run waits for either.
 func (r *run) beginMaintenance(ctx context.Context) error {
-	var waitLimit, lockLimit time.Duration
+	var waitLimit time.Duration
 	if r.isManual() {
 		// The history underestimates ages by up to 2% and samples only every few seconds.
 		waitLimit = max(r.Settings.StableFor, r.minAge+r.minAge/20) + time.Minute
-		lockLimit = maxLockWait
 	}
 
 	err := r.retry(ctx, func() (time.Duration, error) {
@@ -228,6 +235,15 @@ func (r *run) beginMaintenance(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return r.takeLock(ctx)
+}
+
+// takeLock sets r.lock, which the caller must release. Only a manual run waits for another holder.
+func (r *run) takeLock(ctx context.Context) error {
+	var lockLimit time.Duration
+	if r.isManual() {
+		lockLimit = maxLockWait
+	}
 
 	return r.retry(ctx, func() (_ time.Duration, err error) {
 		r.lock, err = r.cluster.Client.TryLock(ctx, KeyPrefix, LeaseTTL)
@@ -235,7 +251,7 @@ func (r *run) beginMaintenance(ctx context.Context) error {
 		case err == nil:
 			return 0, nil
 		case errors.Is(err, mutate.ErrLocked):
-			return lockLimit, Refuse("lock", "another process is maintaining this cluster")
+			return lockLimit, errLockIsHeld
 		case errors.Is(err, etcd.ErrPermissionDenied):
 			return 0, Refuse("lock", "cannot take the lock: grant the etcd user read and write access to the prefix %s", KeyPrefix)
 		default:

@@ -122,7 +122,7 @@ func (f *StateFile) write() error {
 	}
 	defer dir.Close()
 
-	return writeDurably(dir, filepath.Base(f.path), func(file *os.File) error {
-		return json.NewEncoder(file).Encode(f.clusters)
+	return writeDurably(dir, 0o600, func(file *os.File) (string, error) {
+		return filepath.Base(f.path), json.NewEncoder(file).Encode(f.clusters)
 	})
 }

@@ -74,7 +74,7 @@ func (f *flags) addActionFlags(c *kingpin.CmdClause) {
 	optional(flag("settle", "the time to wait between two members. (default: 30s)", defrag),
 		"DURATION", &o.settle, config.ParseDuration)
 
-	flag("backup.path", "the directory to write to. (default: the cluster's first directory store, "+
+	flag("backup.path", "the directory to write to, in which no backup is deleted. (default: the action's store, "+
 		"or the working directory without --config.file)", config.ActionSnapshot).
 		PlaceHolder("DIR").StringVar(&f.backupPath)
 

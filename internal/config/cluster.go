@@ -393,15 +393,6 @@ type Backup struct {
 // UnixTime is the value of time_from_name for Unix time in seconds.
 const UnixTime = "unix"
 
-// Directory returns the path to which new snapshots can be written, or "" for a glob pattern or an object store.
-// It does not check that the path is a directory.
-func (b *Backup) Directory() string {
-	if b.Glob {
-		return ""
-	}
-	return b.Path
-}
-
 // Scratch returns the directory for temporary copies of snapshots. The fallback is /var/tmp because /tmp is often
 // kept in memory.
 func (b *Backup) Scratch() string { return cmp.Or(b.ScratchDirectory, os.Getenv("TMPDIR"), "/var/tmp") }

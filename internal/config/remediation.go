@@ -14,6 +14,7 @@ import (
 	"github.com/alecthomas/units"
 	"github.com/prometheus/alertmanager/pkg/labels"
 	"github.com/prometheus/alertmanager/timeinterval"
+	"github.com/prometheus/common/model"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
@@ -23,8 +24,7 @@ import (
 //go:embed alert_names.txt
 var alertNames string
 
-// The actions of etcd_remediator. ActionRescue is only run by serve, and ActionDisarm and ActionSnapshot are
-// only run by hand.
+// The actions of etcd_remediator. ActionRescue is only run by serve, and ActionDisarm is only run by hand.
 const (
 	ActionRescue       = "rescue"
 	ActionRecoverSpace = "recover_space"
@@ -77,6 +77,8 @@ type Actions struct {
 	Rescue Rescue `yaml:"rescue"`
 	// Frees space and disarms the alarm when etcd reports NOSPACE.
 	RecoverSpace RecoverSpace `yaml:"recover_space"`
+	// Writes a verified snapshot to a backup store whenever the newest one there is too old. See [Backups](backups.md).
+	Snapshot Snapshot `yaml:"snapshot"`
 	// Deletes old events if there are at least 20,000 events, or if events take up a tenth of the quota.
 	PruneEvents PruneEvents `yaml:"prune_events"`
 	// Removes old revisions.
@@ -86,6 +88,11 @@ type Actions struct {
 
 	// Listed has an entry for each action that the file lists, in order of priority.
 	Listed []Trigger `yaml:"-"`
+}
+
+// Lists reports whether the file lists an action.
+func (a *Actions) Lists(action string) bool {
+	return slices.ContainsFunc(a.Listed, func(t Trigger) bool { return t.Action == action })
 }
 
 // Trigger holds the settings that decide when serve runs an action. Only maintenance has Alerts, Every, and
@@ -113,6 +120,42 @@ type RecoverSpace struct {
 	PruneEvents bool `yaml:"prune_events"`
 	// Maximum number of events to delete per alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
+}
+
+// Snapshot configures the snapshot action.
+type Snapshot struct {
+	// Whether to only plan this action, even with `--mode=enforce`.
+	DryRun bool `yaml:"dry_run"`
+	// Name of the store in the cluster's `backups`. Defaults to its first directory, or else its first object store.
+	Store string `yaml:"store"`
+	// The action is due when its newest file in the store is this old. Defaults to the store's `interval`.
+	Every time.Duration `yaml:"every"`
+	// Number of backups to keep. A backup with more than twice the keys of the newest one is never deleted.
+	Retain int `yaml:"retain" default:"14"`
+	// File with the [age](https://age-encryption.org) public keys to encrypt the backups for, one per line.
+	AgeRecipientsFile string `yaml:"age_recipients_file" type:"file"`
+}
+
+// StoreOf returns the store for a cluster's snapshots, or an error if the cluster has no such store.
+func (s *Snapshot) StoreOf(c Cluster) (Backup, error) {
+	var directories, buckets []Backup
+	for _, b := range c.Backups {
+		switch {
+		case s.Store != "" && s.Store != b.Name:
+		case b.ObjStore != nil:
+			buckets = append(buckets, b)
+		case !b.Glob:
+			directories = append(directories, b)
+		}
+	}
+
+	if stores := slices.Concat(directories, buckets); len(stores) > 0 {
+		return stores[0], nil
+	}
+	if s.Store != "" {
+		return Backup{}, fmt.Errorf("cluster %s has no directory or object store named %q in its backups", c.Name, s.Store)
+	}
+	return Backup{}, fmt.Errorf("cluster %s has no directory or object store to write to: add one to its backups", c.Name)
 }
 
 // PruneEvents configures the prune_events action.
@@ -204,6 +247,26 @@ func (r *Remediation) check(at location, cfg *Config) {
 	}
 
 	r.Actions.check(at.field("actions"))
+
+	for _, c := range cfg.Clusters {
+		if r.Actions.Lists(ActionSnapshot) && r.Covers(c.Name) {
+			r.Actions.Snapshot.check(at.field("actions.snapshot"), c)
+		}
+	}
+}
+
+// check validates the settings for one cluster.
+func (s *Snapshot) check(at location, c Cluster) {
+	store, err := s.StoreOf(c)
+	switch {
+	case err != nil:
+		at.errorf("%v", err)
+	case s.Every == 0 && at.field("every").isSet():
+		at.field("every").errorf("must not be zero: omit the field to use the store's interval")
+	case s.Every > store.Interval:
+		at.field("every").warnf("store %s of cluster %s expects a backup every %s, so EtcdBackupStale may fire: raise its interval instead",
+			store.Name, c.Name, model.Duration(store.Interval))
+	}
 }
 
 // check validates the actions' settings and fills in Listed.
@@ -218,6 +281,7 @@ func (a *Actions) check(at location) {
 	for _, trigger := range []Trigger{
 		{Action: ActionRescue, DryRun: a.Rescue.DryRun},
 		{Action: ActionRecoverSpace, DryRun: a.RecoverSpace.DryRun},
+		{Action: ActionSnapshot, DryRun: a.Snapshot.DryRun},
 		{ActionPruneEvents, a.PruneEvents.DryRun, a.PruneEvents.Alerts, a.PruneEvents.Every, a.PruneEvents.Cooldown},
 		{ActionCompact, a.Compact.DryRun, a.Compact.Alerts, a.Compact.Every, a.Compact.Cooldown},
 		{ActionDefrag, a.Defrag.DryRun, a.Defrag.Alerts, a.Defrag.Every, a.Defrag.Cooldown},

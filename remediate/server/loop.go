@@ -69,6 +69,7 @@ type action struct {
 	waiting error                   // why the action cannot start although it is due
 
 	// These fields are cleared when the action is no longer due.
+	isDue   bool
 	last    *remediate.Report
 	backoff time.Duration
 	retryAt time.Time
@@ -86,6 +87,9 @@ func (l *loop) run(ctx context.Context) {
 	defer resign()
 	if slices.ContainsFunc(l.actions, (*action).changesEtcd) {
 		background.Go(func() { l.election.Run(electionCtx) })
+	}
+	if l.settings.Actions.Lists(config.ActionSnapshot) {
+		background.Go(func() { l.cluster.WatchStore(ctx, l.settings.Actions.Snapshot) })
 	}
 	background.Go(func() { l.logPreflight(ctx, first) })
 
@@ -134,14 +138,17 @@ func (l *loop) tick(ctx context.Context) {
 	for _, a := range l.actions {
 		trigger := l.whyDue(a, o)
 		if trigger == "" {
-			a.last, a.backoff, a.retryAt = nil, 0, time.Time{}
+			a.isDue, a.last, a.backoff, a.retryAt = false, nil, 0, time.Time{}
 			l.setWaiting(a, remediate.CheckReachable(o))
 			continue
 		}
 
-		if !remediate.IsMaintenance(a.Action) {
-			l.cancelMaintenance(remediate.Refuse("stopped", "canceled because %s", trigger))
+		// Cancel only once, or an outage that lasts would leave the cluster without backups.
+		if a.isForOutage() && !a.isDue {
+			l.cancelRoutineActions(remediate.Refuse("stopped", "canceled because %s", trigger))
 		}
+		a.isDue = true
+
 		if a.cancel != nil {
 			continue
 		}
@@ -158,6 +165,7 @@ const (
 	triggerQuorumLost = "the quorum is lost"
 	triggerNoSpace    = "etcd reports NOSPACE"
 	triggerSchedule   = "schedule"
+	triggerNoBackup   = "the store has no recent backup"
 )
 
 // noteOutage updates l.outage, and logs its beginning and its end even if this replica does not act.
@@ -199,6 +207,10 @@ func (l *loop) whyDue(a *action, o *etcd.Observation) (trigger string) {
 		if o.NoSpace() && !leftToOther {
 			return triggerNoSpace
 		}
+	case config.ActionSnapshot:
+		if l.cluster.NeedsBackup(l.settings.Actions.Snapshot) {
+			return triggerNoBackup
+		}
 	default:
 		if alert := a.firingAlert(); alert != "" {
 			return "alert " + alert
@@ -215,9 +227,13 @@ func (l *loop) whyDue(a *action, o *etcd.Observation) (trigger string) {
 
 // whyWait returns a *remediate.Refusal if an action that is due may not start yet.
 func (l *loop) whyWait(a *action, o *etcd.Observation, trigger, elected string, electionErr error) error {
-	if a.Action == config.ActionRescue {
+	switch a.Action {
+	case config.ActionRescue:
 		return nil
+	case config.ActionSnapshot:
+		return cmp.Or(remediate.CheckReachable(o), remediate.CheckQuorum(o))
 	}
+
 	if err := l.checkPaused(); err != nil || a.Action == config.ActionRecoverSpace {
 		return err
 	}
@@ -268,13 +284,23 @@ func (l *loop) elected(ctx context.Context, o *etcd.Observation) (string, error)
 }
 
 // start runs an action in the background, unless it has to leave the cluster or the process to another one. A rescue
-// never waits, since it only reads.
+// never waits, since it only reads, and a recovery does not wait for a snapshot.
 func (l *loop) start(ctx context.Context, a *action, trigger string) {
-	isMaintenance := remediate.IsMaintenance(a.Action)
-	if a.Action != config.ActionRescue && slices.ContainsFunc(l.actions, (*action).isRunning) {
+	isInTheWay := func(other *action) bool {
+		return other.isRunning() && !(a.isForOutage() && other.Action == config.ActionSnapshot)
+	}
+	if a.Action != config.ActionRescue && slices.ContainsFunc(l.actions, isInTheWay) {
 		return
 	}
-	if isMaintenance && !l.server.maintenance.TryLock() {
+
+	isMaintenance := remediate.IsMaintenance(a.Action)
+	slot := new(sync.Mutex) // an outage does not wait for other clusters
+	if isMaintenance {
+		slot = &l.server.maintenance
+	} else if a.Action == config.ActionSnapshot {
+		slot = &l.server.snapshots
+	}
+	if !slot.TryLock() {
 		return
 	}
 
@@ -296,9 +322,7 @@ func (l *loop) start(ctx context.Context, a *action, trigger string) {
 	ctx, a.cancel = context.WithCancelCause(ctx)
 	go func() {
 		report := l.cluster.Run(ctx, request)
-		if isMaintenance {
-			l.server.maintenance.Unlock()
-		}
+		slot.Unlock()
 		l.finished <- report
 	}()
 }
@@ -316,9 +340,10 @@ func (l *loop) checkTurn(ctx context.Context, o *etcd.Observation) error {
 	return nil
 }
 
-func (l *loop) cancelMaintenance(cause error) {
+// cancelRoutineActions cancels a running snapshot or maintenance.
+func (l *loop) cancelRoutineActions(cause error) {
 	for _, a := range l.actions {
-		if a.isRunning() && remediate.IsMaintenance(a.Action) {
+		if a.isRunning() && !a.isForOutage() {
 			a.cancel(cause)
 		}
 	}
@@ -345,7 +370,7 @@ func (l *loop) finish(report *remediate.Report) {
 			other.backoff, other.retryAt = 0, time.Time{}
 		}
 		a.retryAt = time.Now().Add(remediate.ObserveInterval) // do not spin if the action stays due
-	case remediate.IsMaintenance(a.Action), errors.Is(report.Err, remediate.ErrDefragRejected):
+	case !a.isForOutage(), errors.Is(report.Err, remediate.ErrDefragRejected):
 		a.backoff = min(max(2*a.backoff, minBackoff), maxBackoff)
 		a.retryAt = time.Now().Add(a.backoff)
 	default:
@@ -407,7 +432,11 @@ func (l *loop) isBusy() bool {
 
 func (a *action) isRunning() bool { return a.cancel != nil }
 
-func (a *action) changesEtcd() bool { return !a.DryRun && a.Action != config.ActionRescue }
+func (a *action) changesEtcd() bool { return !a.DryRun && !remediate.IsSnapshot(a.Action) }
+
+func (a *action) isForOutage() bool {
+	return a.Action == config.ActionRescue || a.Action == config.ActionRecoverSpace
+}
 
 // blockedBy returns why an action that is due has to wait or was last refused, or nil.
 func (a *action) blockedBy() *remediate.Refusal {

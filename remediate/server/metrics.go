@@ -15,8 +15,8 @@ import (
 
 const metricPrefix = "etcdops_remediation_"
 
-// Metrics exported by etcd_remediator serve. The action label is rescue, recover_space, prune_events, compact,
-// or defrag. Manual runs are not counted.
+// Metrics exported by etcd_remediator serve. The action label is rescue, recover_space, snapshot, prune_events,
+// compact, or defrag. Manual runs are not counted.
 var (
 	runsMetric = counter(
 		"runs_total",

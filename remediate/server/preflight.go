@@ -72,7 +72,7 @@ func preflight(
 
 	for _, trigger := range settings.Actions.Listed {
 		refusals := cluster.Preflight(ctx, o, remediate.Request{Action: trigger.Action, Settings: settings, Command: command})
-		if paused != nil && trigger.Action != config.ActionRescue {
+		if paused != nil && !remediate.IsSnapshot(trigger.Action) {
 			refusals = append(refusals, paused)
 		}
 

@@ -52,6 +52,7 @@ type server struct {
 	loader  config.Loader // only used by Serve's goroutine
 
 	maintenance     sync.Mutex     // held by the one maintenance action that may run across all clusters
+	snapshots       sync.Mutex     // held by the one snapshot action that may run across all clusters
 	running         sync.WaitGroup // the loops, including those that are stopping
 	authenticates   atomic.Bool
 	requestLogLimit *rate.Limiter // keeps a client from flooding the log
@@ -168,7 +169,7 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 		if !cfg.Remediation.Covers(cluster.Name) {
 			continue
 		}
-		cluster = withoutExporterSettings(cluster)
+		cluster = withoutUnusedSettings(cluster, cfg.Remediation.Actions)
 
 		l := old[cluster.Name]
 		if l == nil || !l.cluster.Config.Equal(cluster) || !reflect.DeepEqual(l.settings, *cfg.Remediation) {
@@ -186,15 +187,17 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 	}
 }
 
-// withoutExporterSettings clears the settings that serve does not use, so that changing them restarts no loop.
-func withoutExporterSettings(c config.Cluster) config.Cluster {
+// withoutUnusedSettings clears the settings that serve does not use, so that changing them restarts no loop.
+func withoutUnusedSettings(c config.Cluster, actions config.Actions) config.Cluster {
 	c.Labels = nil
 	c.ExporterPerMember = false
 	c.Keyspaces = nil
-	c.Backups = nil
 	c.WALDirs = nil
 	c.CertificateFiles = nil
 	c.KubeadmCertificates = nil
+	if !actions.Lists(config.ActionSnapshot) {
+		c.Backups = nil
+	}
 	return c
 }
 

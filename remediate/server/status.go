@@ -96,6 +96,8 @@ func (a actionStatus) DueWhen() string {
 		return fmt.Sprintf("the quorum has been lost for %s", rescueDelay)
 	case config.ActionRecoverSpace:
 		return triggerNoSpace
+	case config.ActionSnapshot:
+		return triggerNoBackup
 	}
 
 	var triggers []string

@@ -12,25 +12,16 @@ import (
 	"compress/gzip"
 	"fmt"
 	"maps"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/etcdops/etcdops/test/internal/need"
+	"github.com/etcdops/etcdops/test/internal/s3"
 	"github.com/etcdops/etcdops/tools/lab"
-	"github.com/etcdops/etcdops/tools/lab/child"
-)
-
-const (
-	minioUser     = "etcdops"
-	minioPassword = "password-of-minio"
 )
 
 // files maps object names to their contents.
@@ -156,21 +147,21 @@ func layouts(t *testing.T, snapshot []byte) []layout {
 // TestMinIO monitors each backup tool's layout twice: once with the default settings and once with
 // backup times taken from the file names. Finally, it makes the object store hang.
 func TestMinIO(t *testing.T) {
-	server, client := startMinIO(t)
+	server, client := s3.StartMinIO(t)
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	putKeys(t, l, "/registry/", 50)
 	snapshot := takeSnapshot(t, l, filepath.Join(t.TempDir(), "snapshot"))
 
 	config := fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n    backups:\n", l.Endpoints()[0])
 	addStore := func(name, bucket, prefix, password, more string) {
-		s3 := fmt.Sprintf("{bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}",
-			bucket, client.EndpointURL().Host, minioUser, password)
-		config += fmt.Sprintf("      - {name: %s, objstore: {type: S3, prefix: %s, config: %s}%s}\n", name, prefix, s3, more)
+		settings := fmt.Sprintf("{bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}",
+			bucket, client.EndpointURL().Host, s3.User, password)
+		config += fmt.Sprintf("      - {name: %s, objstore: {type: S3, prefix: %s, config: %s}%s}\n", name, prefix, settings, more)
 	}
 
-	addStore("missing", "missing", "kops", minioPassword, "")
+	addStore("missing", "missing", "kops", s3.Password, "")
 	addStore("denied", "etcd", "kops", "wrong-password", "")
-	addStore("often", "etcd", "rke1", minioPassword, ", check_interval: 1s")
+	addStore("often", "etcd", "rke1", s3.Password, ", check_interval: 1s")
 	want := []string{
 		`backup_store_up{store="missing"} 0`,
 		`backup_files{store="missing"} none`,
@@ -184,9 +175,9 @@ func TestMinIO(t *testing.T) {
 	for _, layout := range layouts(t, snapshot) {
 		t.Logf("%s: %d objects", layout.tool, upload(t, client, layout, newest))
 		named := layout.tool + "-named"
-		addStore(layout.tool, "etcd", layout.tool, minioPassword, "")
+		addStore(layout.tool, "etcd", layout.tool, s3.Password, "")
 		timeSettings := fmt.Sprintf(", time_from_name: '%s', time_zone: %s", layout.timeFromName, cmp.Or(layout.zone, "UTC"))
-		addStore(named, "etcd", layout.tool, minioPassword, timeSettings)
+		addStore(named, "etcd", layout.tool, s3.Password, timeSettings)
 
 		for _, store := range []string{layout.tool, named} {
 			want = append(want, verifiedSeries(store, 50, 51)...)
@@ -209,34 +200,7 @@ func TestMinIO(t *testing.T) {
 
 	must(t, server.Signal(syscall.SIGCONT))
 	expect("the store is up again", `backup_store_up{store="often"} 1`)
-	check(t, e.hides(t, minioPassword))
-}
-
-// startMinIO starts a server with a bucket named etcd.
-func startMinIO(t *testing.T) (*child.Process, *minio.Client) {
-	t.Helper()
-	binary, err := exec.LookPath("minio")
-	need.Tool(t, err)
-
-	address, release, err := lab.FreeAddress()
-	must(t, err)
-	t.Cleanup(release)
-
-	cmd := exec.CommandContext(t.Context(), binary, "server", "--address="+address, t.TempDir())
-	cmd.Env = append(os.Environ(),
-		"MINIO_ROOT_USER="+minioUser,
-		"MINIO_ROOT_PASSWORD="+minioPassword,
-		"MINIO_BROWSER=off",
-		"MINIO_UPDATE=off",
-	)
-	server, err := child.Start(cmd)
-	must(t, err)
-	t.Cleanup(func() { _ = server.Kill() })
-
-	client, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(minioUser, minioPassword, "")})
-	must(t, err)
-	await(t, "MinIO is ready", func() error { return client.MakeBucket(t.Context(), "etcd", minio.MakeBucketOptions{}) })
-	return server, client
+	check(t, e.hides(t, s3.Password))
 }
 
 // upload uploads a layout's backups and returns the number of objects.

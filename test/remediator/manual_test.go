@@ -93,10 +93,7 @@ func TestSnapshotStore(t *testing.T) {
 	c := startFlooded(t, lab.Options{Members: 1})
 	c.expectRefusal("store", "snapshot", "--backup.path=/dev/null/below")
 
-	edit(t, c.file, "name: local,", "name: local, pattern: '*.snapshot',")
-	c.expectRefusal("store", "snapshot")
-
-	edit(t, c.file, "*.snapshot", "./*.db") // matches only the files at the top level, where snapshots are written
+	edit(t, c.file, "name: local,", "name: local, pattern: './*.db',") // matches only the top level, where snapshots are written
 	file := c.expectSuccess("snapshot").Steps[0].File
 	c.expectSuccess("prune_events")
 	c.expectOutcome(remediate.NothingToDo, "disarm")

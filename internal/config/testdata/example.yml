@@ -57,6 +57,7 @@ remediation:
   actions:
     rescue: {dry_run: false}
     recover_space: {dry_run: false, prune_events: true, max_keys: 1000000}
+    snapshot: {dry_run: false, store: local, every: 1h, retain: 7, age_recipients_file: recipients.txt}
     prune_events:
       dry_run: true
       alerts: ['{alertname="EtcdKeysFlood",group="events"}']
