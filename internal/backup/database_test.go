@@ -129,6 +129,12 @@ func TestEntries(t *testing.T) {
 		"upgrade to 3.6": {
 			entries: entries{"cluster/clusterVersion": "3.6.0", "meta/term": term},
 		},
+		"upgrade to 3.7": {
+			entries: entries{"cluster/clusterVersion": "3.7.0", "meta/storageVersion": "3.6.0", "meta/term": term},
+		},
+		"first seconds of a 3.7 cluster": {
+			entries: entries{"cluster/clusterVersion": "3.7.0", "meta/term": term},
+		},
 		"downgrade": {
 			entries: entries{
 				"cluster/clusterVersion": "3.6.0",
@@ -152,7 +158,7 @@ func TestEntries(t *testing.T) {
 			problem: "larger than",
 		},
 		"cluster version too high": {
-			entries: entries{"cluster/clusterVersion": "3.7.0", "meta/storageVersion": "3.6.0"},
+			entries: entries{"cluster/clusterVersion": "7.6.0", "meta/storageVersion": "3.6.0", "meta/term": term},
 			problem: "contradicts",
 		},
 		"storage version too high": {

@@ -242,11 +242,11 @@ func (s *schema) checkConsistency() error {
 	storage := semver.New(cmp.Or(s.StorageVersion, impliedStorageVersion))
 	cluster := semver.New(s.ClusterVersion)
 
-	// The storage version follows the cluster version immediately, except that the migration to 3.6
-	// may wait for a Raft snapshot. The cluster version can be the older of the two in three cases: the
-	// storage version was only inferred, there was a downgrade, or the cluster is new. A new cluster has
-	// version 3.0 until all of its members have started.
-	awaitsMigration := storage.String() == "3.5.0" && s.ClusterVersion == "3.6.0"
+	// From 3.6 on, a member raises its storage version some time after the cluster version, which takes seconds in a
+	// new cluster. The cluster version can be the older of the two in three cases: the storage version was only
+	// inferred, there was a downgrade, or the cluster is new. A new cluster has version 3.0 until all of its
+	// members have started.
+	awaitsMigration := s.hasTerm && storage.Major == cluster.Major
 	clusterMayBeOlder := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
 	clusterTooNew := storage.LessThan(*cluster) && !awaitsMigration
 	clusterTooOld := cluster.LessThan(*storage) && !clusterMayBeOlder
