@@ -203,6 +203,9 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 			revision, lag.Round(time.Second), h.samples[next].revision)
 	case wasRecentlyCurrent:
 		c.UpToDate = etcd.Condition{Status: etcd.True}
+	case revision == 1 && h.last.Revision() > 1: // an unused etcd with the same URLs also has the same member IDs
+		c.UpToDate = contradiction("the snapshot is of an etcd that never had a key, but the cluster has reached "+
+			"revision %d: check the backup job's endpoint, or take a new backup if the cluster is new", h.last.Revision())
 	default:
 		c.UpToDate.Reason = "the cluster's revision was not observed when the file was written"
 	}

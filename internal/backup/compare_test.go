@@ -173,6 +173,18 @@ func TestComparison(t *testing.T) {
 	}
 }
 
+// TestEmptySnapshot checks that a snapshot without data is accepted only if the cluster was seen without data.
+func TestEmptySnapshot(t *testing.T) {
+	for firstRevision, want := range map[int64]string{1: "", 10_000: ReasonOutdated} {
+		f := newFixture(t, Config{Interval: 6 * time.Hour})
+		f.observe(observation{ago: time.Second, member: original, revision: firstRevision})
+		f.observe(observation{member: original, revision: 10_000})
+
+		f.write("a.db", buildSnapshot(t, nil, 0, 0, original), 0)
+		f.refreshAndExpect("a.db", "a.db", want)
+	}
+}
+
 // TestForeignSnapshotsDoNotHideValidOne checks that newer snapshots from another cluster do not hide a valid snapshot.
 func TestForeignSnapshotsDoNotHideValidOne(t *testing.T) {
 	f := newFixture(t, Config{Interval: 6 * time.Hour})
