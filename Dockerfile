@@ -2,6 +2,7 @@
 # same images without Docker.
 #   docker build --target etcd_exporter -t etcd_exporter .
 FROM golang:1.26 AS source
+RUN install -d -m 1777 /rootfs/var/tmp
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
@@ -18,6 +19,8 @@ RUN go build -ldflags "$LDFLAGS" -o /out/ ./cmd/etcd_restore_drill
 
 FROM scratch AS base
 COPY --from=source /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+# Snapshots are unpacked in /var/tmp. COPY keeps the mode only of directories inside its source.
+COPY --from=source /rootfs/ /
 ENV PATH=/bin
 USER 65532:65532
 

@@ -18,6 +18,7 @@ services:
     command: [--config.file=/etc/etcdops/etcdops.yml, '--web.listen-address=127.0.0.1:10379']
     volumes:
       - ./etcdops:/etc/etcdops:ro
+      - /var/tmp # for unpacking snapshots
       # To monitor backups, uncomment this line and set group_add to the etcd-backup group's ID.
       # - /var/backups/etcd:/var/backups/etcd:ro
 
@@ -30,6 +31,7 @@ services:
     stop_grace_period: 5m # allows the current step, such as a defragmentation, to finish
     volumes:
       - ./etcdops:/etc/etcdops:ro
+      - /var/tmp # for packing snapshots
       # Without create_host_path: false, Docker would create a missing directory as root.
       - {type: bind, source: ./state, target: /var/lib/etcd_remediator, bind: {create_host_path: false}}
 

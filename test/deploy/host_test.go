@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"helm.sh/helm/v3/pkg/chart/loader"
@@ -139,6 +140,31 @@ func TestRelease(t *testing.T) {
 	}
 
 	testPackageLifecycle(t, dpkg, dir)
+	testImage(t, dir)
+}
+
+// testImage verifies a compressed snapshot inside the exporter's image, as the image's user and without any volume.
+func testImage(t *testing.T, releaseDir string) {
+	dir := t.TempDir()
+	blobs, err := filepath.Glob(filepath.Join(releaseDir, "images/etcd_exporter/blobs/sha256/*"))
+	must(t, err, os.Chmod(dir, 0o755))
+	for _, blob := range blobs {
+		if isLayer := !strings.HasPrefix(readFile(t, blob), "{"); isLayer {
+			command(t, hostTool(t, "tar"), "-xpf", blob, "-C", dir)
+		}
+	}
+
+	snapshot := filepath.Join(dir, "etcd.db.gz")
+	writeFile(t, snapshot, readFile(t, root, "internal/backup/testdata/etcd-3.7.db.gz"))
+	must(t, os.Chmod(snapshot, 0o644), os.Chmod(filepath.Join(dir, "bin"), 0o755))
+
+	cmd := exec.CommandContext(t.Context(), "/bin/etcd_exporter", "verify-snapshot", "/etcd.db.gz")
+	cmd.Dir = "/"
+	cmd.Env = []string{"PATH=/bin"}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: dir, Credential: &syscall.Credential{Uid: 65532, Gid: 65532}}
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("verify-snapshot in the image: %v\n%s", err, output)
+	}
 }
 
 func checkChart(t *testing.T, releaseDir, version string) {

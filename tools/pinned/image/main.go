@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command image builds a container image for each binary in DIR/linux_ARCH and writes it to
-// DIR/images/PROGRAM as an OCI image layout. Each image contains /bin/PROGRAM and CA certificates.
-// TIME is the creation time in seconds since the Unix epoch.
+// DIR/images/PROGRAM as an OCI image layout. Each image contains /bin/PROGRAM, CA certificates,
+// and /var/tmp. TIME is the creation time in seconds since the Unix epoch.
 //
 //	image DIR VERSION TIME
 package main
@@ -87,6 +87,8 @@ func buildImage(file, program, arch, version string, created time.Time) v1.Image
 	}
 	add("bin/"+program, 0o755, binary)
 	add("etc/ssl/certs/ca-certificates.crt", 0o644, certificates.Bytes())
+	add("var/", 0o755, nil) // a trailing slash makes a directory
+	add("var/tmp/", 0o1777, nil)
 	must(archive.Close())
 
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
