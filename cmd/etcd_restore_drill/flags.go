@@ -74,7 +74,7 @@ func (f *flags) addDrillFlags() {
 		PlaceHolder("DIR").StringVar(&f.options.Directory)
 	f.app.Flag("result-file", "File to write the result to. (default: the store's drill_result_file)").
 		PlaceHolder("FILE").StringVar(&f.options.ResultFile)
-	f.app.Flag("timeout", "Time limit for the drill. A restore that takes longer counts as failed.").
+	f.app.Flag("timeout", "Time limit for the drill. A drill that takes longer records no result.").
 		Default("30m").SetValue(cli.Duration("--timeout", &f.options.Timeout))
 }
 

@@ -54,8 +54,8 @@ egressSelections:
 `
 )
 
-// errKilled indicates a problem with the host rather than with the snapshot.
-var errKilled = errors.New("kube-apiserver was killed, possibly because it ran out of memory")
+// setupError means that the host or the drill's flags are at fault rather than the snapshot.
+type setupError struct{ error }
 
 // failedCheckPattern matches the failed checks in a response from /readyz.
 var failedCheckPattern = regexp.MustCompile(`\[-\].*`)
@@ -90,8 +90,12 @@ func (a APIServer) check() error {
 
 // checkObjects starts a kube-apiserver on the member and reads the objects through it.
 func (m *member) checkObjects(ctx context.Context, o APIServer) error {
+	if m.result.Keys == 0 {
+		return errors.New("the snapshot has no keys")
+	}
 	if len(m.keyCounts) == 0 {
-		return errors.New("the snapshot has no keys under " + kubernetes.DefaultRoot)
+		return &setupError{fmt.Errorf("the snapshot has no keys under %s: "+
+			"if the cluster has another --etcd-prefix, run the drill without --kube-apiserver", kubernetes.DefaultRoot)}
 	}
 	m.beginStage(stageAPIServer)
 
@@ -233,11 +237,14 @@ func startAPIServer(ctx context.Context, program string, flags []string) (_ cont
 	go func() {
 		defer close(exited)
 		err := cmd.Run()
-		if wasKilled(err) {
-			cancel(errKilled)
-			return
+		reason := fmt.Errorf("kube-apiserver exited: %w: %s", err, exitReason(stderr.String()))
+
+		// kube-apiserver exits with 1 if it rejects its flags or cannot listen. If it fails on the data, it panics
+		// or logs a fatal error, and exits with 2 or 255.
+		if wasKilled(err) || cmd.ProcessState.ExitCode() == 1 {
+			reason = &setupError{reason}
 		}
-		cancel(fmt.Errorf("kube-apiserver exited: %w: %s", err, exitReason(stderr.String())))
+		cancel(reason)
 	}()
 
 	return ctx, func() {

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -32,10 +31,6 @@ type failedError struct{ error }
 // failedErrorf formats a message like fmt.Errorf and returns it as a failedError.
 func failedErrorf(format string, args ...any) error { return &failedError{fmt.Errorf(format, args...)} }
 
-// errTimeout is the context's cancellation cause when --timeout expires. A timeout after the child has
-// started counts as a failed drill. Any other cancellation means that the drill could not run.
-var errTimeout = errors.New("exceeded --timeout")
-
 var (
 	// panicLine matches the first line that a crashing process prints.
 	panicLine = regexp.MustCompile(`^(panic:|fatal error:|unexpected fault|Error:)`)
@@ -45,7 +40,7 @@ var (
 
 // runChild restores a snapshot in a child process whose working directory is dir. The child keeps dir locked
 // until it exits. runChild calls onStage at the start of each stage and returns after the child has exited. The
-// error is a failedError if the snapshot cannot be restored or the restore times out.
+// error is a failedError if the snapshot cannot be restored.
 func runChild(ctx context.Context, dir *workDir, apiServer APIServer, onStage func(Stage)) (childResult, error) {
 	cmd, err := childCommand(ctx, dir, apiServer)
 	if err != nil {
@@ -106,16 +101,12 @@ func childCommand(ctx context.Context, dir *workDir, apiServer APIServer) (*exec
 }
 
 // toError returns nil if the child completed all stages. Otherwise, it returns a failedError if the
-// snapshot is at fault or the drill timed out, and a plain error if the drill could not run.
+// snapshot is at fault, and a plain error if the drill could not run.
 func (r childResult) toError(ctx context.Context, exit error, stderr string) error {
 	if r.Stage == stageEnd {
 		return nil
 	}
 
-	started := r.Stage != ""
-	if started && errors.Is(context.Cause(ctx), errTimeout) {
-		return failedErrorf("%s: %w", r.Stage, errTimeout)
-	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -128,7 +119,7 @@ func (r childResult) toError(ctx context.Context, exit error, stderr string) err
 	}
 
 	switch {
-	case !started:
+	case r.Stage == "":
 		return fmt.Errorf("the restore process did not start: %s", reason)
 	case hostAtFault:
 		return fmt.Errorf("%s: %s", r.Stage, reason)

@@ -13,10 +13,10 @@ import (
 )
 
 // TestResult checks which failures are blamed on the snapshot. A full disk, a lack of memory, an external
-// signal, and a child that never started are not, but a timeout or any other etcd exit is.
+// signal, a timeout, and a child that never started are not, but any other etcd exit is.
 func TestResult(t *testing.T) {
 	timeout, cancel := context.WithCancelCause(t.Context())
-	cancel(errTimeout)
+	cancel(errors.New("exceeded --timeout"))
 	starting := childResult{Stage: stageStart}
 
 	for name, test := range map[string]struct {
@@ -74,15 +74,10 @@ func TestResult(t *testing.T) {
 			wantErr: "killed",
 		},
 		"timeout": {
-			result:      starting,
-			ctx:         timeout,
-			exit:        "kill -KILL $$",
-			wantFailure: errTimeout.Error(),
-		},
-		"timeout before the first stage": {
+			result:  starting,
 			ctx:     timeout,
 			exit:    "kill -KILL $$",
-			wantErr: errTimeout.Error(),
+			wantErr: "exceeded --timeout",
 		},
 		"child did not start": {
 			exit:    "exit 2",

@@ -108,7 +108,7 @@ func checkWritable(name string) error {
 // be restored. An error means that the drill could not run, and the result file is then unchanged.
 func (d *Drill) Run(ctx context.Context) (succeeded bool, err error) {
 	began := time.Now()
-	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, errTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, errors.New("exceeded --timeout"))
 	defer cancel()
 
 	err = d.restoreAndCheck(ctx)
@@ -229,8 +229,8 @@ func (d *Drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	return status.NewestValid, nil
 }
 
-// noValidSnapshotError explains why there is nothing to restore. It returns a failedError if the snapshots
-// are missing or invalid, and a plain error if they could not be verified.
+// noValidSnapshotError explains why there is nothing to restore. It returns a failedError only if there are
+// snapshots and they are invalid. Missing backups have their own alert, and may be on another node.
 func (d *Drill) noValidSnapshotError(status backup.StoreStatus) error {
 	for _, p := range status.Problems {
 		if p.Reason == backup.ReasonUnreadable {
@@ -242,9 +242,9 @@ func (d *Drill) noValidSnapshotError(status backup.StoreStatus) error {
 	case status.Err != nil:
 		return status.Err
 	case status.FileCount == 0 && len(status.Problems) > 0:
-		return failedErrorf("no snapshot in the store: %w", &status.Problems[0])
+		return fmt.Errorf("no snapshot in the store: %w", &status.Problems[0])
 	case status.FileCount == 0:
-		return failedErrorf("no snapshot in the store")
+		return errors.New("no snapshot in the store")
 	case status.Newest == nil:
 		return errors.New("every snapshot in the store was modified recently and may be incomplete")
 	}
@@ -361,6 +361,9 @@ func (d *Drill) reportUnreadable(groups []unreadableObjects) error {
 		if g.Reason == reasonWebhook {
 			log.Warn("resource not checked")
 			continue
+		}
+		if g.Reason == reasonEncryption && d.APIServer.EncryptionFile == "" {
+			return fmt.Errorf("the %s are encrypted: pass the cluster's --encryption-provider-config", g.Resource)
 		}
 
 		log.Error("kube-apiserver did not return some objects")

@@ -51,8 +51,8 @@ type childResult struct {
 
 	// Failure is the reason that Stage failed. It is empty if no stage has failed.
 	Failure string
-	// SystemFailure is true if the host, rather than the snapshot, caused the failure (a full disk, for
-	// example).
+	// SystemFailure is true if the host or a flag, rather than the snapshot, caused the failure (a full
+	// disk, for example).
 	SystemFailure bool
 }
 
@@ -92,7 +92,8 @@ func RunIfChild(ctx context.Context) (child bool) {
 	if err := m.runStages(ctx, apiServer); err != nil {
 		m.result.Failure = oneLine(err.Error())
 		diskFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-		m.result.SystemFailure = diskFull || errors.Is(err, errKilled)
+		_, isSetupError := errors.AsType[*setupError](err)
+		m.result.SystemFailure = diskFull || isSetupError
 	}
 	m.beginStage(stageEnd)
 	return true

@@ -195,8 +195,10 @@ func (c *cluster) runDrill(snapshot, encryption string, args ...string) drillOut
 		"--snapshot="+snapshot,
 		"--directory="+c.TempDir(),
 		"--result-file="+name,
-		"--kube-apiserver="+c.program,
-		"--encryption-provider-config="+encryption)
+		"--kube-apiserver="+c.program)
+	if encryption != "" {
+		args = append(args, "--encryption-provider-config="+encryption)
+	}
 
 	var out, log bytes.Buffer
 	cmd := isolatedCommand(c.Context(), drillBinary, args...)
@@ -366,6 +368,19 @@ func TestKubernetes(t *testing.T) {
 		const skipped = `msg="resource not checked" resource=example.com/gadgets reason=conversion_webhook objects=1`
 		if !strings.Contains(out.stderr, skipped) {
 			t.Errorf("%s: the log does not mention the resource that needs a webhook:\n%s", test.name, out.stderr)
+		}
+	}
+
+	// A drill with wrong settings says nothing about the backup.
+	otherPrefix := c.takeSnapshot("other-prefix",
+		clientv3.OpDelete("/registry/", clientv3.WithPrefix()), clientv3.OpPut("/kubernetes.io/pods/default/web", "k8s"))
+	for want, out := range map[string]drillOutput{
+		"unknown flag: --typo":         c.runDrill(good, one, "--kube-apiserver-flag=--typo"),
+		"--encryption-provider-config": c.runDrill(good, ""),
+		"--etcd-prefix":                c.runDrill(otherPrefix, one),
+	} {
+		if out.process.ExitCode() != exitNotRun || !out.result.Time.IsZero() || !strings.Contains(out.stderr, want) {
+			t.Errorf("%v, %+v, want no result and %q:\n%s", out.process, out.result, want, out.stderr)
 		}
 	}
 

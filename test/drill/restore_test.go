@@ -142,9 +142,6 @@ func TestSnapshotSelection(t *testing.T) {
 			wantSnapshot: "b.db",
 			wantReason:   "checksum_mismatch",
 		},
-		"no files": {
-			wantReason: "no snapshot",
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
