@@ -64,7 +64,9 @@ func flagsOf(app *kingpin.ApplicationModel, command *kingpin.CmdModel) []*kingpi
 	var prefixes []string
 	switch command.Name {
 	case statusCommand, reportCommand:
-		prefixes = []string{"etcd.", "backup.", "config.file"}
+		prefixes = []string{"etcd.", "backup.", "age-", "config.file"}
+	case verifyCommand:
+		prefixes = []string{"age-"}
 	case topCommand:
 		prefixes = []string{"etcd.", "config.file"}
 	}

@@ -3,6 +3,9 @@
 package backup
 
 import (
+	"bytes"
+	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +16,7 @@ import (
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
+	"github.com/thanos-io/objstore"
 )
 
 // newIdentity returns a new age key, the file that holds it, and a function that encrypts for it.
@@ -88,6 +92,31 @@ func TestAgeWithoutKey(t *testing.T) {
 		}
 		if log := f.log.String(); strings.Contains(log, "etcd-1.age") || strings.Contains(log, key) {
 			t.Errorf("the log has the older file or the key: %s", log)
+		}
+	}
+}
+
+// TestRemediatorNamesInBucket checks that the remediator's uploads are found without a request for each.
+func TestRemediatorNamesInBucket(t *testing.T) {
+	_, _, encrypt := newIdentity(t)
+	packed := zstdCompressed(etcdSnapshot(t))
+
+	for suffix, content := range map[string][]byte{".db.zst": packed, ".db.zst.age": encrypt(packed)} {
+		downloads := 0
+		objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket()}
+		objects.get = func(_ context.Context, content io.Reader) (io.Reader, error) {
+			downloads++
+			return content, nil
+		}
+		for day := range 3 {
+			must(t, objects.Upload(t.Context(), fmt.Sprintf("prod-2026122%dT091000Z-51keys%s", day, suffix), bytes.NewReader(content)))
+		}
+
+		s := newObjectStore(t, objects, "")
+		must(t, s.Refresh(t.Context()))
+		s.Verify(t.Context())
+		if r := s.Status(); r.FileCount != 3 || cmp.Or(r.NewestValid, r.NewestUnverified) != r.Newest || downloads != 1 {
+			t.Errorf("%s: got %+v after %d downloads, want the newest of three files after one", suffix, r, downloads)
 		}
 	}
 }

@@ -26,6 +26,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/disk"
+	"github.com/etcdops/etcdops/internal/display"
 )
 
 // Options holds the flags of etcd_restore_drill.
@@ -213,13 +214,9 @@ func (d *Drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
 
-	// A file that counts as a backup must not be passed over, or the result would be about another one.
 	status := d.store.Status()
-	if f := status.NewestUnverified; f != nil && f.Verification.Skipped() {
-		return nil, fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.SkipReason)
-	}
-	if status.NewestValid == nil {
-		return nil, d.noValidSnapshotError(status)
+	if err := d.checkStore(status); err != nil {
+		return nil, err
 	}
 	if status.NewestValid.Name != status.Newest.Name {
 		d.log.Warn("the newest snapshot is invalid or unreadable, using an older one",
@@ -229,39 +226,29 @@ func (d *Drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	return status.NewestValid, nil
 }
 
-// noValidSnapshotError explains why there is nothing to restore. It returns a failedError only if there are
-// snapshots and they are invalid. Missing backups have their own alert, and may be on another node.
-func (d *Drill) noValidSnapshotError(status backup.StoreStatus) error {
-	for _, p := range status.Problems {
-		if p.Reason == backup.ReasonUnreadable {
-			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
-		}
-	}
-
-	switch {
+// checkStore returns an error if there is nothing to restore. It is a failedError only if the store's snapshots
+// are invalid. Missing backups have their own alert, and may be on another node.
+func (d *Drill) checkStore(status backup.StoreStatus) error {
+	switch unverified := status.NewestUnverified; {
+	case unverified != nil && unverified.Verification.Skipped(): // an older file says nothing about this backup
+		return fmt.Errorf("cannot verify %s: %w", unverified.Name, unverified.Verification.SkipReason)
+	case status.NewestValid != nil:
+		return nil
 	case status.Err != nil:
 		return status.Err
-	case status.FileCount == 0 && len(status.Problems) > 0:
-		return fmt.Errorf("no snapshot in the store: %w", &status.Problems[0])
-	case status.FileCount == 0:
-		return errors.New("no snapshot in the store")
-	case status.Newest == nil:
-		return errors.New("every snapshot in the store was modified recently and may be incomplete")
+	case status.Newest != nil && status.Newest.Invalid() && !status.Partial():
+		d.result.Snapshot = status.Newest.Name
+		return failedErrorf("found no valid snapshot in the store; the newest is invalid: %w", status.Newest.Verification.Problem)
+	case len(status.Problems) > 0:
+		return fmt.Errorf("no usable snapshot in the store: %w", &status.Problems[0])
 	}
-
-	d.result.Snapshot = status.Newest.Name
-	if v := status.Newest.Verification; v != nil {
-		return failedErrorf("found no valid snapshot in the store; the newest is invalid: %w", v.Problem)
-	}
-	return fmt.Errorf("cannot verify %s: it changed during the verification", status.Newest.Name)
+	return errors.New("no snapshot in the store, or none that has been written completely")
 }
-
-const mib = 1 << 20
 
 // A drill needs enough free space for snapshotCopies times the snapshot's size, plus walBytes.
 const (
 	snapshotCopies = 3         // the download, the restored database, and room for it to grow
-	walBytes       = 256 * mib // two 64 MB WAL segments, doubled as a safety margin
+	walBytes       = 256 << 20 // two 64 MB WAL segments, doubled as a safety margin
 )
 
 // checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
@@ -276,10 +263,8 @@ func (d *Drill) checkPrerequisites(v *backup.Verification) error {
 	}
 	free := int64(space.FreeBytes)
 	if needed := snapshotCopies*v.Size + walBytes; free < needed {
-		neededMiB := (needed + mib - 1) / mib // rounded up
-		return fmt.Errorf("not enough disk space: %d MiB are free in %s, but %d MiB are required "+
-			"(%d times the snapshot size plus %d MiB)",
-			free/mib, d.Directory, neededMiB, snapshotCopies, walBytes/mib)
+		return fmt.Errorf("not enough disk space: %s are free in %s, but %s are required (%d times the snapshot size plus %s)",
+			display.Size(free), d.Directory, display.Size(needed), snapshotCopies, display.Size(walBytes))
 	}
 	return nil
 }

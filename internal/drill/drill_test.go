@@ -38,7 +38,7 @@ func TestCompare(t *testing.T) {
 func TestNoSpace(t *testing.T) {
 	d := &Drill{Options: Options{Directory: t.TempDir()}}
 	err := d.checkPrerequisites(&backup.Verification{Size: 1 << 60, Contents: &backup.Contents{}})
-	if _, failed := errors.AsType[*failedError](err); err == nil || failed || !strings.Contains(err.Error(), "MiB are free") {
+	if _, failed := errors.AsType[*failedError](err); err == nil || failed || !strings.Contains(err.Error(), "iB are free") {
 		t.Errorf("got %v, want a plain error about the free space", err)
 	}
 }

@@ -73,12 +73,12 @@ func (r *Report) addStore(cfg backup.Config, state backup.StoreStatus, perMember
 	}
 
 	isUndecided := cfg.Verify && store.Newest != nil && store.Newest.Valid.Status == etcd.Unknown
-	switch {
-	case state.Err != nil: // reported by checkBackupAge
-	case isAwaitingVerification(cfg, state):
-		r.AddUnknown(summaryUnverified, "%s: %s", cfg.Name, store.Newest.Valid.Reason).NextStep = stepUnverified
-	case isUndecided || state.Partial():
-		r.AddUnknown(summaryUnverified, "%s", describeProblems(cfg, state)).NextStep = stepUnverified
+	if state.Err == nil && (isUndecided || state.Partial()) { // checkBackupAge reports state.Err
+		details := describeProblems(cfg, state)
+		if len(state.Problems) == 0 {
+			details += ": " + store.Newest.Valid.Reason
+		}
+		r.AddUnknown(summaryUnverified, "%s", details).NextStep = stepUnverified
 	}
 
 	hasNoDrill := state.DrillErr == nil && state.Drill.Time.IsZero()
@@ -90,11 +90,6 @@ func (r *Report) addStore(cfg backup.Config, state backup.StoreStatus, perMember
 
 const stepUnverified = "Check the store, the age identity file, and the scratch directory. " +
 	"A large backup may need more time (--timeout for status)."
-
-// isAwaitingVerification reports whether the store's newest backup has yet to be read.
-func isAwaitingVerification(cfg backup.Config, state backup.StoreStatus) bool {
-	return cfg.Verify && state.Newest != nil && state.Newest.Verification == nil && len(state.Problems) == 0
-}
 
 func newStore(cfg backup.Config, state backup.StoreStatus) Store {
 	store := Store{Name: cfg.Name, IntervalSeconds: cfg.Interval.Seconds(), Error: errorText(state.Err), Usage: state.Usage}
@@ -133,7 +128,7 @@ func newestFile(cfg backup.Config, state backup.StoreStatus) *File {
 		f.Valid.Status = etcd.False
 	case !cfg.Verify:
 		f.Valid.Reason = "verification is disabled"
-	case isAwaitingVerification(cfg, state):
+	case len(state.Problems) == 0:
 		f.Valid.Reason = "the verification has not finished"
 	case newest.Verification.Skipped():
 		f.Valid.Reason = newest.Verification.SkipReason.Err.Error()
@@ -169,7 +164,6 @@ func (r *Report) checkBackupAge(store backup.Config, state backup.StoreStatus) {
 	case state.Newest != nil && state.Newest.Comparison.UpToDate.Status == etcd.False:
 		r.add(Warning, "EtcdBackupStale", "The newest backup has old data",
 			"%s: %s: %s", store.Name, state.Newest.Name, state.Newest.Comparison.UpToDate.Reason)
-	case lastBackup.IsZero() && isAwaitingVerification(store, state): // addStore reports this
 	case lastBackup.IsZero():
 		r.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, state))
 	case overdue:
