@@ -555,6 +555,18 @@ func checkError(t *testing.T, err error, want string) {
 	}
 }
 
+// TestCheckInterval checks that a store with frequent backups is listed often enough not to look stale.
+func TestCheckInterval(t *testing.T) {
+	for interval, want := range map[string]time.Duration{"24h": 5 * time.Minute, "2m": time.Minute} {
+		c, err := parse("etcdops.yml", []byte(`clusters: [{name: a, endpoints: ["http://a:2379"], backups: [
+			{name: b, objstore: {type: S3, config: {bucket: b}}, interval: `+interval+`}]}]`))
+		must(t, err)
+		if got := c.Clusters[0].Backups[0].CheckInterval; got != want {
+			t.Errorf("interval %s: got check_interval %s, want %s", interval, got, want)
+		}
+	}
+}
+
 // TestListedActions checks that an action is on exactly if it is listed, and that the priority is fixed.
 func TestListedActions(t *testing.T) {
 	for text, want := range map[string][]string{

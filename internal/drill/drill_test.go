@@ -27,6 +27,7 @@ func TestCompare(t *testing.T) {
 		"not return all objects: 3 secrets (encryption_key)": {Revision: 309, Keys: 304, Unreadable: lost},
 	} {
 		d := &Drill{log: slog.New(slog.DiscardHandler), result: backup.DrillResult{Failures: map[string]int64{}}}
+		d.APIServer.EncryptionFile = "encryption.yaml"
 		err := d.compare(snapshot, found)
 		if _, failed := errors.AsType[*failedError](err); !failed || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a failed drill with %q", err, want)

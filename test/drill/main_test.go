@@ -269,7 +269,7 @@ func TestInvalidInput(t *testing.T) {
 		{args: []string{work, config, store, "--timeout=0s"}, want: "--timeout"},
 		{args: []string{work, config, store, "--timeout=1ns"}, want: "exceeded --timeout"},
 		{args: []string{work, config, store, "--result-file=/nonexistent/r.json"}, want: "/nonexistent"},
-		{args: []string{work, config, store}, want: "no snapshot in the store"},
+		{args: []string{work, config, store, "--log.level=warn"}, want: "no snapshot in the store"},
 		{args: []string{work, config, "--store=offsite"}, want: "elsewhere"},
 		{args: []string{work, "--snapshot=" + s.path("fifo")}, want: "not a regular file"},
 		{args: []string{config, store, "--directory=/nonexistent"}, want: "/nonexistent"},
