@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"runtime/debug"
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
@@ -107,6 +108,7 @@ func (w writer) fill(ctx context.Context, t *transfer, stored *trackedFile) (*ba
 	}
 
 	if w.isPacked() {
+		debug.FreeOSMemory() // of the verification, or the buffers of the upload would come on top of it
 		t.begin("compressing the snapshot")
 		err = w.pack(stored, io.NewSectionReader(plain, 0, math.MaxInt64))
 	}

@@ -144,7 +144,7 @@ func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) 
 func newBucketReader(provider string, settings []byte, wrap wrapTransport) (reader bucketReader, err error) {
 	switch objstore.ObjProvider(strings.ToUpper(provider)) {
 	case objstore.S3:
-		reader, err = s3.NewBucket(nopLogger{}, settings, component, wrap)
+		reader, err = newS3(settings, wrap)
 	case objstore.GCS:
 		reader, err = newGCS(settings)
 	case objstore.AZURE:
@@ -157,6 +157,17 @@ func newBucketReader(provider string, settings []byte, wrap wrapTransport) (read
 		return nil, fmt.Errorf("config: %w", Redact(err))
 	}
 	return reader, nil
+}
+
+// newS3 creates an S3 client.
+func newS3(settings []byte, wrap wrapTransport) (*s3.Bucket, error) {
+	cfg := s3.DefaultConfig
+	cfg.PartSize = 16 << 20   // an upload keeps one part in memory, by default 64 MiB
+	cfg.PutUserMetadata = nil // do not decode into the map that all clients share
+	if err := decodeStrict(settings, &cfg); err != nil {
+		return nil, err
+	}
+	return s3.NewBucketWithConfig(nopLogger{}, cfg, component, wrap)
 }
 
 // newAzure creates an Azure client that never creates the container.
