@@ -45,9 +45,9 @@ type Cluster struct {
 	prunedInAlarm  atomic.Int64
 	failedRecovery atomic.Pointer[failedRecovery]
 
-	verifiedRescue atomic.Value              // path of the last rescue snapshot that was verified
-	newestBackup   atomic.Pointer[time.Time] // nil before the first listing, and zero if the store has none
-	stuckLocations sync.Map                  // the stores for which a transfer is still waiting; see runTransfer
+	verifiedRescue atomic.Value                 // path of the last rescue snapshot that was verified
+	backups        atomic.Pointer[[]backupFile] // the last listing of the store, or nil before the first
+	stuckLocations sync.Map                     // the stores for which a transfer is still waiting; see runTransfer
 
 	// IsElected is whether this replica was the elected one when that was last known.
 	IsElected atomic.Bool

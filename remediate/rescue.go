@@ -35,11 +35,10 @@ func (s *snapshot) planRescue(ctx context.Context) error {
 	isPlainDirectory := store.Path != "" && s.Settings.Actions.Snapshot.AgeRecipientsFile == ""
 	isUsable := s.isManual() && isPlainDirectory && unix.Access(existingAncestor(store.Path), unix.W_OK) == nil
 
-	s.rescues = directory{parent: s.Settings.StateDir, subdirectory: rescueDirectory}
-	if isUsable || s.BackupPath != "" {
-		s.rescues = directory{parent: store.Path}
+	s.writer.store = destination{Backup: store}
+	if !isUsable && s.BackupPath == "" {
+		s.writer.store = destination{Backup: config.Backup{Path: s.Settings.StateDir}, subdirectory: rescueDirectory}
 	}
-	s.writer.store = config.Backup{Path: s.rescues.path()}
 
 	var revisions []string
 	for _, m := range s.survivors {
@@ -53,14 +52,17 @@ func (s *snapshot) planRescue(ctx context.Context) error {
 		return nil
 	}
 
-	s.allow(fmt.Sprintf("write an unencrypted rescue snapshot of the member with the newest data to %s and verify it", s.rescues.path()))
+	s.allow(fmt.Sprintf("write an unencrypted rescue snapshot of the member with the newest data to %s and verify it", s.rescues().path()))
 	s.allow(fmt.Sprintf("delete old rescue snapshots, keeping at least the newest %d and the first of the outage", rescuesToKeep))
 
-	if err := checkRoomForRescue(s.rescues.path(), newest.Status.DBSize); err != nil {
+	if err := checkRoomForRescue(s.rescues().path(), newest.Status.DBSize); err != nil {
 		return Refuse("store", "%v", err)
 	}
 	return nil
 }
+
+// rescues returns the directory that planRescue has chosen.
+func (s *snapshot) rescues() directory { return s.writer.store.directory() }
 
 // checkRoomForRescue returns an error unless a snapshot leaves a survivor that shares the disk enough room for any
 // database that a new leader sends it.
@@ -88,12 +90,9 @@ func (s *snapshot) rescue(ctx context.Context) error {
 
 		file := s.newRescueFile(m)
 		s.writer.member = m
-		s.writer.name = func(*backup.Contents) (string, error) { return file.name, nil }
-
-		w := s.writer
-		_, err := s.write(ctx, func(ctx context.Context, t *transfer) (written, error) { return w.write(ctx, t, s.rescues) })
+		_, err := s.write(ctx, func(context.Context, store, *backup.Contents) (string, error) { return file.name, nil })
 		if err == nil {
-			s.cluster.verifiedRescue.Store(filepath.Join(s.rescues.path(), file.name))
+			s.cluster.verifiedRescue.Store(filepath.Join(s.rescues().path(), file.name))
 			s.deleteOldRescues(ctx, file)
 			return nil
 		}
@@ -130,7 +129,7 @@ var rescueNamePattern = regexp.MustCompile(`^(.*)-rescue-(\w+)-([0-9a-f]+)-rev(\
 
 // rescueFiles returns the cluster's rescue snapshots, oldest first.
 func (s *snapshot) rescueFiles(ctx context.Context) (files []rescueFile) {
-	names, _ := s.rescues.list(ctx) // checkRoomForRescue reports an unusable directory
+	names, _ := s.rescues().list(ctx) // checkRoomForRescue reports an unusable directory
 
 	for _, name := range names {
 		parts := rescueNamePattern.FindStringSubmatch(name)
@@ -160,7 +159,7 @@ func (s *snapshot) findRescue(ctx context.Context, m etcd.MemberState) string {
 		}
 
 		// The action stays due throughout the outage, so do not read the same file again every time.
-		file := filepath.Join(s.rescues.path(), f.name)
+		file := filepath.Join(s.rescues().path(), f.name)
 		if s.cluster.verifiedRescue.Load() == file {
 			return file
 		}
@@ -196,10 +195,10 @@ func (s *snapshot) deleteOldRescues(ctx context.Context, newest rescueFile) {
 			continue
 		}
 
-		if err := s.rescues.remove(ctx, f.name); err != nil {
+		if err := s.rescues().remove(ctx, f.name); err != nil {
 			s.warn("store", "cannot delete an old rescue snapshot: "+err.Error())
 		} else {
-			s.log.Info("old rescue snapshot deleted", "file", filepath.Join(s.rescues.path(), f.name))
+			s.log.Info("old rescue snapshot deleted", "file", filepath.Join(s.rescues().path(), f.name))
 		}
 	}
 }

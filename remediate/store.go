@@ -32,19 +32,32 @@ type store interface {
 	remove(ctx context.Context, name string) error
 }
 
-// openStore returns a configured store, whose accesses count as the progress of t.
-func openStore(cfg config.Backup, t *transfer) (store, error) {
-	if cfg.ObjStore == nil {
-		return directory{parent: cfg.Path}, nil
+// destination says where snapshots are written to.
+type destination struct {
+	config.Backup
+	subdirectory string // below Path
+}
+
+func (d destination) directory() directory {
+	return directory{parent: d.Path, subdirectory: d.subdirectory}
+}
+
+// String names the destination in messages.
+func (d destination) String() string { return cmp.Or(d.directory().path(), "object store "+d.Name) }
+
+// open returns the store, whose accesses count as the progress of t. It sends no requests.
+func (d destination) open(t *transfer) (store, error) {
+	if d.ObjStore == nil {
+		return d.directory(), nil
 	}
 
-	client, prefix, err := backup.OpenForWriting(*cfg.ObjStore, func(transport http.RoundTripper) http.RoundTripper {
+	client, prefix, err := backup.OpenForWriting(*d.ObjStore, func(transport http.RoundTripper) http.RoundTripper {
 		return trackedTransport{transport, t}
 	})
 	if err != nil {
-		return nil, fmt.Errorf("objstore: %w", err)
+		return nil, Refuse("store", "%s: %v", d, err)
 	}
-	return bucket{client: client, prefix: prefix, scratch: cfg.Scratch(), transfer: t}, nil
+	return bucket{client: client, prefix: prefix, scratch: d.Scratch(), transfer: t}, nil
 }
 
 // directory is subdirectory below parent. Symbolic links in parent are not followed out of it, because the state

@@ -24,6 +24,11 @@ const (
 	syncInterval = 32 << 20
 )
 
+var errStalled = fmt.Errorf("no progress for %s", stallTimeout)
+
+// transferFunc accesses a store, and records its progress in the transfer.
+type transferFunc func(context.Context, store, *transfer) error
+
 // transfer tracks the progress of an access to a member or a store. It is safe for concurrent use.
 type transfer struct {
 	log *slog.Logger
@@ -34,12 +39,13 @@ type transfer struct {
 	progressAt time.Time
 }
 
-// runTransfer calls f, and gives up if f makes no progress for stallTimeout. In the meantime, it passes the status to
-// report. If f is stuck in a system call, as on a dead NFS mount, it is left running, and further transfers to that
-// location fail until it has returned. The caller must therefore not read what f writes unless the error is nil.
-func (c *Cluster) runTransfer(ctx context.Context, location string, report func(string), f func(context.Context, *transfer) error) error {
+// runTransfer opens a store and calls f, and gives up after stallTimeout without progress. In the meantime, it passes
+// the status to report. If f is stuck in a system call, as on a dead NFS mount, it is left running, and further transfers
+// to that store fail until it has returned. The caller must therefore not read what f writes unless the error is nil.
+func (c *Cluster) runTransfer(ctx context.Context, to destination, report func(string), f transferFunc) error {
+	location := to.String()
 	if _, isStuck := c.stuckLocations.Load(location); isStuck {
-		return fmt.Errorf("%s is not responding, and an earlier attempt is still waiting for it", location)
+		return fmt.Errorf("%w: an earlier attempt is still waiting for %s", errStalled, location)
 	}
 
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -48,7 +54,13 @@ func (c *Cluster) runTransfer(ctx context.Context, location string, report func(
 	t := &transfer{log: c.log}
 	t.begin("opening " + location)
 	done := make(chan error, 1)
-	go func() { done <- f(ctx, t) }()
+	go func() {
+		store, err := to.open(t)
+		if err == nil {
+			err = f(ctx, store, t)
+		}
+		done <- err
+	}()
 
 	for {
 		select {
@@ -65,7 +77,7 @@ func (c *Cluster) runTransfer(ctx context.Context, location string, report func(
 		case idle < stallTimeout:
 			report(status)
 		case ctx.Err() == nil: // give f one more second to return
-			cancel(fmt.Errorf("no progress for %s while %s", stallTimeout, status))
+			cancel(fmt.Errorf("%w while %s", errStalled, status))
 		default:
 			c.stuckLocations.Store(location, true)
 			go func() {

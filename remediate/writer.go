@@ -15,7 +15,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
@@ -26,12 +25,12 @@ const loginNeedsQuorum = "a login with a password needs a quorum; " +
 type writer struct {
 	cluster    *Cluster
 	member     etcd.MemberState
-	store      config.Backup
+	store      destination
 	recipients []age.Recipient // nil unless the file is encrypted
-
-	// name returns the name for a verified snapshot, just before the file gets it. An error discards the file.
-	name func(*backup.Contents) (string, error)
 }
+
+// nameFunc returns the name for a verified snapshot, just before the file gets it. An error discards the file.
+type nameFunc func(context.Context, store, *backup.Contents) (string, error)
 
 // written describes a snapshot that is in its store.
 type written struct {
@@ -56,7 +55,7 @@ func (w writer) extension() string {
 }
 
 // write downloads, verifies, and packs a snapshot, and only then puts it in the store.
-func (w writer) write(ctx context.Context, t *transfer, to store) (result written, err error) {
+func (w writer) write(ctx context.Context, to store, t *transfer, name nameFunc) (result written, err error) {
 	err = to.put(ctx, func(file *os.File) (string, error) {
 		stored := &trackedFile{ctx: ctx, file: file, transfer: t, durable: w.store.ObjStore == nil}
 		if result.contents, err = w.fill(ctx, t, stored); err != nil {
@@ -67,7 +66,7 @@ func (w writer) write(ctx context.Context, t *transfer, to store) (result writte
 		}
 
 		t.begin("finishing the file")
-		result.name, err = w.name(result.contents)
+		result.name, err = name(ctx, to, result.contents)
 		return result.name, errors.Join(err, ctx.Err())
 	})
 	return result, err

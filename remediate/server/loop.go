@@ -208,7 +208,7 @@ func (l *loop) whyDue(a *action, o *etcd.Observation) (trigger string) {
 			return triggerNoSpace
 		}
 	case config.ActionSnapshot:
-		if l.cluster.NeedsBackup(l.settings.Actions.Snapshot) {
+		if l.cluster.NeedsBackup(l.settings.Actions.Snapshot, o) {
 			return triggerNoBackup
 		}
 	default:

@@ -66,6 +66,12 @@ var otherMutants = []mutant{
 	{"cooldown", "TestCooldown", "remediate/server/loop.go", "case time.Now().Before(cooldownEnd):", "case false:"},
 	{"stable", "TestStableFor", "remediate/cluster.go", "case required == 0:", "case true:"},
 
+	// The last good backup is never lost.
+	{"wiped", "TestSnapshotRetention/directory", "remediate/backups.go", "f.keys > 2*newest.keys", "false"},
+	{"corrupt_backup", "TestSnapshotRetention/directory", "remediate/snapshot.go", "if isCorrupt {", "if false {"},
+	{"own_files", "TestSnapshotCatchesUp/directory", "remediate/backups.go", "f.clusterID != newest.clusterID", "false"},
+	{"retain_listed", "TestSnapshotRetention/not_asked_for", "remediate/snapshot.go", " && s.Settings.Actions.Lists(config.ActionSnapshot)", ""},
+
 	// One actor at a time.
 	{"standby", "TestPausedLeader", "remediate/server/loop.go", "return l.cluster.Elected(ctx, o)", `return "", nil`},
 	{"lock", "TestLostLock", "remediate/run.go", "case r.lock != nil && !r.lock.IsHeld():", "case false:"},

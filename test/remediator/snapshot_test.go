@@ -48,9 +48,10 @@ func TestSnapshotCatchesUp(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *store) {
 		c := start(t, lab.Options{Members: 1})
 		c.put("key", "value")
-		old := s.plant(backupName("lab", -2*day))
-		others := s.plant(backupName("lab", day), backupName("lab", 400*day), backupName("lab-eu", 0), backupName("lab-eu", -9*day),
-			"lab-rescue-"+time.Now().UTC().Format("20060102T150405Z")+"-1f-rev1-index1.db", "lab.db")
+		now := time.Now().UTC().Format("20060102T150405Z")
+		old := s.plant(c.backupName(-2 * day))
+		others := s.plant(c.backupName(day), c.backupName(400*day), "eu-"+c.backupName(-time.Hour), "lab-"+now+"-1f-1keys.db",
+			"lab-20200101T000000Z-1f-1keys.db", "lab-rescue-"+now+"-1f-rev1-index1.db", "lab.db")
 
 		c.useStore(s, "retain: 1")
 		expectNoChange := c.expectNoChange()
@@ -132,12 +133,12 @@ func TestSnapshotRetention(t *testing.T) {
 	t.Run("not asked for", func(t *testing.T) {
 		t.Parallel()
 		c, s := startSingle(t), newStore(t, "directory")
-		old := s.plant(backupName("lab", -day))[0]
+		old := s.plant(c.backupName(-day))[0]
 		c.useStore(s, "retain: 1")
 		c.expectSuccess("snapshot", "--backup.path="+s.dir)
 
-		for days := range time.Duration(20) {
-			s.plant(backupName("lab", -days*time.Hour))
+		for hours := range time.Duration(20) {
+			s.plant(c.backupName(-hours * time.Hour))
 		}
 		edit(t, c.file, "snapshot: {retain: 1}", "")
 		c.backUp()

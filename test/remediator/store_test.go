@@ -167,9 +167,9 @@ func (s *store) plant(names ...string) []string {
 	return names
 }
 
-// backupName returns the name of a cluster's backup that was taken at an offset from now.
-func backupName(cluster string, offset time.Duration) string {
-	return cluster + "-" + time.Now().Add(offset).UTC().Format("20060102T150405Z") + "-1keys.db"
+// backupName returns the name of a backup that was taken at an offset from now.
+func (c *cluster) backupName(offset time.Duration) string {
+	return fmt.Sprintf("lab-%s-%x-1keys.db", time.Now().Add(offset).UTC().Format("20060102T150405Z"), c.status().Header.ClusterId)
 }
 
 // unpack decrypts and decompresses a backup, checks that it is valid, and returns the plain file.
