@@ -301,9 +301,9 @@ fuzz: ## Run each fuzz test for FUZZTIME (20s).
 
 .PHONY: bench
 bench: build bench-recovery ## Run the benchmarks behind docs/benchmarks.md.
-	$(GO) test ./test/bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader|Rescue|RemediatorFleet|PerMember' -timeout=2h
+	$(GO) test ./test/bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|Backup|MoveLeader|Rescue|RemediatorFleet|PerMember' -timeout=2h
 	$(GO) test ./test/bench -run='^$$' -bench='Rescue|RemediatorFleet|PerMember' -benchtime=1x -timeout=1h
-	$(GO) test ./test/bench -run='^$$' -bench=MoveLeader -benchtime=5x -timeout=1h
+	$(GO) test ./test/bench -run='^$$' -bench='Backup|MoveLeader' -benchtime=5x -timeout=1h
 
 RECOVERY_BENCHMARKS := Recover|CannotHelp|FirstDefrag
 
