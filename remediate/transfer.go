@@ -81,7 +81,7 @@ func (c *Cluster) runTransfer(ctx context.Context, to destination, report func(s
 		default:
 			c.stuckLocations.Store(location, true)
 			go func() {
-				<-done
+				c.log.Info("the store is responding again", "store", location, "abandoned_attempt", <-done)
 				c.stuckLocations.Delete(location)
 			}()
 			return context.Cause(ctx)

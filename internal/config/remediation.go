@@ -14,7 +14,6 @@ import (
 	"github.com/alecthomas/units"
 	"github.com/prometheus/alertmanager/pkg/labels"
 	"github.com/prometheus/alertmanager/timeinterval"
-	"github.com/prometheus/common/model"
 
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
@@ -265,7 +264,7 @@ func (s *Snapshot) check(at location, c Cluster) {
 		at.field("every").errorf("must not be zero: omit the field to use the store's interval")
 	case s.Every > store.Interval:
 		at.field("every").warnf("store %s of cluster %s expects a backup every %s, so EtcdBackupStale may fire: raise its interval instead",
-			store.Name, c.Name, model.Duration(store.Interval))
+			store.Name, c.Name, store.Interval)
 	}
 }
 

@@ -287,7 +287,8 @@ func (l *loop) elected(ctx context.Context, o *etcd.Observation) (string, error)
 // never waits, since it only reads, and a recovery does not wait for a snapshot.
 func (l *loop) start(ctx context.Context, a *action, trigger string) {
 	isInTheWay := func(other *action) bool {
-		return other.isRunning() && !(a.isForOutage() && other.Action == config.ActionSnapshot)
+		mayOverlap := a.isForOutage() && other.Action == config.ActionSnapshot
+		return other.isRunning() && !mayOverlap
 	}
 	if a.Action != config.ActionRescue && slices.ContainsFunc(l.actions, isInTheWay) {
 		return

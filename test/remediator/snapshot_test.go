@@ -137,8 +137,8 @@ func TestSnapshotRetention(t *testing.T) {
 		c.useStore(s, "retain: 1")
 		c.expectSuccess("snapshot", "--backup.path="+s.dir)
 
-		for hours := range time.Duration(20) {
-			s.plant(c.backupName(-hours * time.Hour))
+		for hours := range 20 {
+			s.plant(c.backupName(-time.Duration(hours) * time.Hour))
 		}
 		edit(t, c.file, "snapshot: {retain: 1}", "")
 		c.backUp()
