@@ -278,6 +278,22 @@ func TestActionFields(t *testing.T) {
 	}
 }
 
+// TestOnlyReadersGetIdentity checks which pods can read the private age key, although it is in the same
+// Secret as the bucket's settings.
+func TestOnlyReadersGetIdentity(t *testing.T) {
+	o := decode(t, kubeadm(t, true).helm(t, encryptedBackups+",fleet.enabled=true").manifests)
+
+	for name, pod := range o.pods {
+		hasIdentity := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
+			isBackupSecret := v.Secret != nil && v.Secret.SecretName == "etcd-backups"
+			return isBackupSecret && (len(v.Secret.Items) != 1 || v.Secret.Items[0].Key != "objstore.yml")
+		})
+		if want := name == exporter || name == drill; hasIdentity != want {
+			t.Errorf("%s can read the identity: %t, want %t", name, hasIdentity, want)
+		}
+	}
+}
+
 // TestShippedActions checks that the chart, the packages, and compose.yml ship the same actions.
 func TestShippedActions(t *testing.T) {
 	want := field[mapping](parseYAML(t, string(read(t, filepath.Join(chartDir, "values.yaml")))), "remediator", "actions")
@@ -319,31 +335,39 @@ func TestDrillImage(t *testing.T) {
 
 // TestInvalidValues checks that the chart rejects an invalid value with an error that points to it.
 func TestInvalidValues(t *testing.T) {
+	const create = "backups.create=true,backups.directory=/b,"
 	for set, want := range map[string]string{
-		"exporter.port=https":                                   "port",
-		"exporter.imagee=x":                                     "imagee",
-		"exporter.args={--config.file=x}":                       "exporter.args",
-		"cluster.name=a b":                                      "name",
-		"backups.directory=backups":                             "directory",
-		"backups.interval=1day":                                 "interval",
-		"remediator.actions.defrag.cooldown=12":                 "cooldown",
-		"backups.intervall=1h":                                  "intervall",
-		"backups.directory=/b,exporter.metricsOnly=true":        "backups need the exporter",
-		"nodeAddresses={10.0.0.1:10380}":                        "nodeAddresses",
-		"remediator.mode=act":                                   "mode",
-		"remediator.actions.reboot.dry_run=true":                "reboot",
-		"remediator.actions.rescue.every=1h":                    "every",
-		"remediator.actions.compact.kep=1m":                     "kep",
-		"remediator.extra.state_dir=/tmp":                       "state_dir",
-		"remediator.enabled=true,exporter.metricsOnly=true":     "the remediator needs the exporter",
-		"remediator.enabled=true,nodeSelector.disk=fast":        "nodeAddresses is empty",
-		"remediator.enabled=true,exporter.port=10380":           "remediator.port",
-		"remediator.enabled=true,remediator.actions=null":       "remediator.actions is empty",
-		"drill.enabled=true":                                    "set backups.directory",
-		"drill.enabled=true,backups.directory=/b":               "drill.node is empty",
-		"drill.enabled=true,backups.directory=/b,drill.node=cp": `there is no node "cp"`,
-		"fleet.clusters.shop.discover=true":                     "fleet.enabled=true",
-		"fleet.enabled=true,fleet.clusters.prod.discover=true":  "has the same name as this cluster",
+		"exporter.port=https":                                       "port",
+		"exporter.imagee=x":                                         "imagee",
+		"exporter.args={--config.file=x}":                           "exporter.args",
+		"cluster.name=a b":                                          "name",
+		"backups.directory=backups":                                 "directory",
+		"backups.interval=1day":                                     "interval",
+		"remediator.actions.defrag.cooldown=12":                     "cooldown",
+		"backups.intervall=1h":                                      "intervall",
+		"backups.directory=/b,exporter.metricsOnly=true":            "backups need the exporter",
+		"backups.create=true":                                       "backups has no store",
+		"backups.directory=/b,backups.objstoreSecret=b":             "are both set",
+		"backups.directory=/b,backups.ageRecipients={age1x}":        "set backups.create=true",
+		"backups.ageRecipients={AGE-SECRET-KEY-1X}":                 "ageRecipients",
+		create + "backups.pattern=*.snap":                           "chooses the file names",
+		create + "fleet.enabled=true,fleet.remediate=true":          "do not have this store",
+		create + "backups.ageRecipients={age1x},drill.enabled=true": "the drill cannot decrypt",
+		"nodeAddresses={10.0.0.1:10380}":                            "nodeAddresses",
+		"remediator.mode=act":                                       "mode",
+		"remediator.actions.reboot.dry_run=true":                    "reboot",
+		"remediator.actions.rescue.every=1h":                        "every",
+		"remediator.actions.compact.kep=1m":                         "kep",
+		"remediator.extra.state_dir=/tmp":                           "state_dir",
+		"remediator.enabled=true,exporter.metricsOnly=true":         "the remediator needs the exporter",
+		"remediator.enabled=true,nodeSelector.disk=fast":            "nodeAddresses is empty",
+		"remediator.enabled=true,exporter.port=10380":               "remediator.port",
+		"remediator.enabled=true,remediator.actions=null":           "remediator.actions is empty",
+		"drill.enabled=true":                                        "set backups.directory",
+		"drill.enabled=true,backups.directory=/b":                   "drill.node is empty",
+		"drill.enabled=true,backups.directory=/b,drill.node=cp":     `there is no node "cp"`,
+		"fleet.clusters.shop.discover=true":                         "fleet.enabled=true",
+		"fleet.enabled=true,fleet.clusters.prod.discover=true":      "has the same name as this cluster",
 	} {
 		if _, err := kubeadm(t, true).tryHelm(set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("--set %s: %v, want %q", set, err, want)
@@ -357,7 +381,7 @@ func TestSchemaFields(t *testing.T) {
 	var schema mapping
 	must(t, json.Unmarshal(read(t, filepath.Join(chartDir, "values.schema.json")), &schema))
 	setByChart := []string{
-		"name", "path", "objstore", "drill_result_file",
+		"name", "path", "objstore", "age_identity_file", "drill_result_file",
 		"state_dir", "bearer_token_file", "actions",
 	}
 

@@ -39,7 +39,10 @@ func newWorld(t testing.TB, options lab.Options) *world {
 	w := &world{lab: l, secrets: map[string]map[string][]byte{
 		"etcdops-client":            {"tls.crt": cert, "tls.key": key},
 		"etcdops-fleet-credentials": {"staging-ca.crt": ca, "staging.crt": cert, "staging.key": key},
-		"etcd-backups":              {"objstore.yml": []byte("{type: S3, config: {bucket: etcd, endpoint: '127.0.0.1:1'}}")},
+		"etcd-backups": {
+			"objstore.yml": []byte("{type: S3, config: {bucket: etcd, endpoint: '127.0.0.1:1'}}"),
+			"age.key":      []byte("# only read to decrypt a backup"),
+		},
 	}}
 
 	// Generate the remaining Secrets the way the installation guide does for GitOps.

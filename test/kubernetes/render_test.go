@@ -139,6 +139,10 @@ func (c target) render(loaded *chart.Chart, values mapping) (release, error) {
 	return rendered, nil
 }
 
+// encryptedBackups are the five values for encrypted backups in a bucket, with a drill.
+const encryptedBackups = "backups.create=true,backups.objstoreSecret=etcd-backups,backups.ageIdentitySecret=etcd-backups," +
+	"backups.ageRecipients={age147xcm2t93ve2sqltlddppjp4pjrw3kn9ncxsf7z36vxsryvdnc5qglltfc},drill.enabled=true"
+
 // examples returns sets of manifests, by name, for a cluster with the operator. The sets cover the main
 // configuration choices, each file in ci/, and deploy/kubernetes.
 func examples(t testing.TB) map[string][]byte {
@@ -149,7 +153,8 @@ func examples(t testing.TB) map[string][]byte {
 		"metrics only": cluster.helm(t, "exporter.metricsOnly=true").manifests,
 		"remediated fleet": cluster.helm(t, "remediator.enabled=true,remediator.certificateSecret=etcdops-client,"+
 			"fleet.enabled=true,fleet.remediate=true,fleet.clusters.other.endpoints={http://127.0.0.1:1}").manifests,
-		"plain": []byte(readRepoFile(t, "deploy/kubernetes/exporter.yaml") + readRepoFile(t, "deploy/kubernetes/remediator.yaml")),
+		"backups": cluster.helm(t, encryptedBackups).manifests,
+		"plain":   []byte(readRepoFile(t, "deploy/kubernetes/exporter.yaml") + readRepoFile(t, "deploy/kubernetes/remediator.yaml")),
 	}
 
 	files, err := filepath.Glob(filepath.Join(chartDir, "ci", "*.yaml"))

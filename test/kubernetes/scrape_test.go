@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -130,5 +131,31 @@ func TestNodeIsMonitored(t *testing.T) {
 			"etcdops_endpoint_disk_free_bytes{",
 			`etcdops_certificate_not_after_timestamp_seconds{role="apiserver"`,
 			`etcdops_backup_files{store="local"} 1`)
+	}
+}
+
+// TestBackupsEnforceNothingElse checks that the remediator's pod takes a backup in every mode, and that
+// backups neither turn on nor enforce another action.
+func TestBackupsEnforceNothingElse(t *testing.T) {
+	w := newWorld(t, lab.Options{Members: 1})
+	for _, test := range []struct {
+		set      string
+		dryRuns  int
+		enforced int
+	}{
+		{set: "remediator.mode=enforce", enforced: 1},
+		{set: "remediator.enabled=true,remediator.actions.defrag.dry_run=false", dryRuns: 5, enforced: 1},
+		{set: "remediator.enabled=true,remediator.mode=enforce", enforced: 6},
+	} {
+		o := decode(t, kubeadm(t, true).helm(t, "backups.create=true,backups.directory=/var/backups/etcd,"+test.set).manifests)
+		c := startClient(t, o, w, remediator, remediator)
+		c.await(remediatorURL+"/metrics", `etcdops_remediation_runs_total{action="snapshot",cluster="prod",outcome="succeeded"} 1`)
+
+		_, metrics := c.get(remediatorURL + "/metrics")
+		actions := regexp.MustCompile(`(?m)^etcdops_remediation_dry_run.*\n`).FindAllString(metrics, -1)
+		lines := strings.Join(actions, "")
+		if strings.Count(lines, "} 1") != test.dryRuns || strings.Count(lines, "} 0") != test.enforced {
+			t.Errorf("--set %s: want %d dry runs and %d enforced actions:\n%s", test.set, test.dryRuns, test.enforced, lines)
+		}
 	}
 }

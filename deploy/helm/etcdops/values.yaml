@@ -20,15 +20,27 @@ kubeadm:
   # kubeadm's `etcd.local.dataDir`. The pods mount it read-only to measure free disk space.
   dataDir: /var/lib/etcd
 
-# Settings for the `local` backup store. Accepts the fields of `clusters[].backups[]` in
-# docs/configuration.md, except for `name`, `path`, `objstore`, and `drill_result_file`.
+# One backup store: a directory (named `local`) or a bucket (named `bucket`). Also accepts the fields of
+# `clusters[].backups[]` in docs/configuration.md, except for `name`, `path`, `objstore`,
+# `age_identity_file`, and `drill_result_file`.
 backups:
-  # Directory that contains snapshots on one or more of the nodes. Only root needs access to it. If
-  # empty, no directory is monitored.
+  # Take the backups. This runs the remediator's pods, but turns on none of their other actions. If
+  # false, the store is only monitored.
+  create: false
+  # Directory on the nodes that holds the backups. Only root needs access to it.
   directory: ""
+  # Existing Secret whose key objstore.yml describes a bucket in the format of Thanos. Use it instead
+  # of `directory`.
+  objstoreSecret: ""
+  # Public age keys (`age1...`) to encrypt new backups for.
+  ageRecipients: []
+  # Existing Secret whose key age.key decrypts the backups. Only the exporter and the drill mount it.
+  ageIdentitySecret: ""
+  # Number of backups that `create` keeps.
+  retain: 14
   # Glob pattern that matches the snapshot file names.
   pattern: "*.db"
-  # Expected interval between snapshots.
+  # Interval between backups.
   interval: 24h
 
 # Node selector for the exporter, the remediator, and the drill. Defaults to the control plane nodes.
@@ -82,9 +94,9 @@ exporter:
 
 # A DaemonSet that ends etcd outages and runs maintenance, on alerts or on a schedule.
 remediator:
-  # Install the remediator.
+  # Install the remediator with `actions`. `backups.create` does not need this.
   enabled: false
-  # `plan` for dry runs only, or `enforce`.
+  # `plan` to make all `actions` dry runs, or `enforce`.
   mode: plan
   # Container image. See `exporter.image`.
   image: {registry: ghcr.io, repository: etcdops/etcd_remediator, tag: "", digest: "", pullPolicy: IfNotPresent}
@@ -117,12 +129,12 @@ remediator:
 drill:
   # Install the restore drill.
   enabled: false
-  # Name of the node that holds the backups. Required for the `local` store.
+  # Name of the node that holds the backups. Required if another tool writes them to `backups.directory`.
   node: ""
   # Path on the node of kube-apiserver's `--encryption-provider-config` file, if it uses one.
   encryptionConfig: ""
-  # Backup store to restore from: `local`, or the name of a store in `cluster.backups`.
-  store: local
+  # Name of a store in `cluster.backups` to restore from. Defaults to the store that `backups` describes.
+  store: ""
   # Cron schedule. If the drill does not run weekly, also set the store's `drill_interval`.
   schedule: "0 4 * * 0"
   # Container image. See `exporter.image`.

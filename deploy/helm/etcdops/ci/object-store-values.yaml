@@ -1,4 +1,4 @@
-# Backups in an object store, and a dedicated client certificate
+# Backups that another tool writes to an object store, and a dedicated client certificate
 cluster:
   backups:
     - name: offsite

@@ -3,16 +3,36 @@
 {{ regexReplaceAll `(?m)(min_fragmentation): "([0-9.]+)"$` (toYaml .) "${1}: ${2}" }}
 {{- end }}
 
+{{/* The name of the store that `backups` describes. */}}
+{{- define "etcdops.storeName" -}}
+{{ .Values.backups.objstoreSecret | empty | ternary "local" "bucket" }}
+{{- end }}
+
+{{/* The name of the store that the drill restores from. */}}
+{{- define "etcdops.drillStore" -}}
+{{ .Values.drill.store | default (include "etcdops.storeName" .) }}
+{{- end }}
+
 {{/* The cluster's backup stores, as a YAML list. */}}
 {{- define "etcdops.stores" -}}
 {{- $stores := deepCopy (.Values.cluster.backups | default list) -}}
-{{- with .Values.backups.directory -}}
-  {{- $local := merge (dict "name" "local" "path" .) (omit $.Values.backups "directory") -}}
-  {{- $stores = prepend $stores $local -}}
+{{- $backups := .Values.backups -}}
+{{- if or $backups.directory $backups.objstoreSecret -}}
+  {{- $store := omit $backups "create" "directory" "objstoreSecret" "ageRecipients" "ageIdentitySecret" "retain" -}}
+  {{- $_ := set $store "name" (include "etcdops.storeName" .) -}}
+  {{- if $backups.directory -}}
+    {{- $_ := set $store "path" $backups.directory -}}
+  {{- else -}}
+    {{- $_ := set $store "objstore" (dict "config_file" "/etc/etcdops/objstore/objstore.yml") -}}
+  {{- end -}}
+  {{- if $backups.ageIdentitySecret -}}
+    {{- $_ := set $store "age_identity_file" "/etc/etcdops/age/age.key" -}}
+  {{- end -}}
+  {{- $stores = prepend $stores $store -}}
 {{- end -}}
 
 {{- range $stores -}}
-  {{- if and $.Values.drill.enabled (eq .name $.Values.drill.store) -}}
+  {{- if and $.Values.drill.enabled (eq .name (include "etcdops.drillStore" $)) -}}
     {{- $_ := set . "drill_result_file" (printf "/var/lib/etcd_restore_drill/%s.json" .name) -}}
   {{- end -}}
 {{- end -}}
@@ -34,14 +54,31 @@
 {{ toYaml $cluster }}
 {{- end }}
 
-{{/* `remediation.actions`, without the actions that are set to null. */}}
+{{/*
+`remediation.actions`, without the actions that are set to null. Backups need --mode=enforce, so with
+`backups.create`, mode `plan` becomes `dry_run` on every other action.
+*/}}
 {{- define "etcdops.actions" -}}
 {{- $actions := dict -}}
-{{- range $name, $fields := .Values.remediator.actions -}}
-  {{- if kindIs "map" $fields }}{{ $_ := set $actions $name $fields }}{{ end -}}
+{{- if .Values.remediator.enabled -}}
+  {{- range $name, $fields := .Values.remediator.actions -}}
+    {{- if kindIs "map" $fields }}{{ $_ := set $actions $name (deepCopy $fields) }}{{ end -}}
+  {{- end -}}
+  {{- if not $actions -}}
+    {{- fail "remediator.actions is empty: keep at least one action or set remediator.enabled=false" -}}
+  {{- end -}}
 {{- end -}}
-{{- if not $actions -}}
-  {{- fail "remediator.actions is empty: keep at least one action or set remediator.enabled=false" -}}
+
+{{- if .Values.backups.create -}}
+  {{- if ne .Values.remediator.mode "enforce" -}}
+    {{- range $actions }}{{ $_ := set . "dry_run" true }}{{ end -}}
+  {{- end -}}
+
+  {{- $snapshot := dict "store" (include "etcdops.storeName" .) "retain" .Values.backups.retain -}}
+  {{- if .Values.backups.ageRecipients -}}
+    {{- $_ := set $snapshot "age_recipients_file" "/etc/etcdops/config/age-recipients.txt" -}}
+  {{- end -}}
+  {{- $_ := set $actions "snapshot" $snapshot -}}
 {{- end -}}
 {{ toYaml $actions }}
 {{- end }}

@@ -52,6 +52,11 @@ imagePullPolicy: {{ $image.pullPolicy }}
 
 {{/* The following templates take the root context. */}}
 
+{{/* Returns "true" if the remediator's pods run, for its actions or only to take backups, and nothing otherwise. */}}
+{{- define "etcdops.hasRemediator" -}}
+{{- if or .Values.remediator.enabled .Values.backups.create }}true{{ end -}}
+{{- end }}
+
 {{/* The node addresses, separated by spaces. Empty if they are unknown. */}}
 {{- define "etcdops.nodeAddresses" -}}
 {{- $addresses := .Values.nodeAddresses -}}

@@ -32,7 +32,7 @@ after its node.
   keepsEtcdSeries: true
 {{- end }}
 
-{{- if .Values.remediator.enabled }}
+{{- if include "etcdops.hasRemediator" . }}
 - {name: remediator, component: remediator, path: /metrics, labels: {job: etcd_remediator}}
 {{- end }}
 

@@ -93,6 +93,26 @@ The argument is a list of file names.
 - {name: etcd-data, mountPath: {{ $kubeadm.dataDir }}, hostPath: {path: {{ $kubeadm.dataDir }}, type: Directory}}
 {{- end }}
 
+{{/* The store that `backups` describes. The arguments are the root context and the component. */}}
+{{- define "etcdops.backupFiles" -}}
+{{- $backups := (index . 0).Values.backups -}}
+{{- $isWriter := eq (index . 1) "remediator" -}}
+{{- with $backups.directory }}
+- {name: backups, mountPath: {{ . }}, writable: {{ $isWriter }}, hostPath: {path: {{ . }}, type: DirectoryOrCreate}}
+{{- end }}
+{{- /* Both keys may be in one Secret, so each volume selects its own. */}}
+{{- with $backups.objstoreSecret }}
+- name: objstore
+  mountPath: /etc/etcdops/objstore
+  secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: objstore.yml, path: objstore.yml}]}
+{{- end }}
+{{- if and $backups.ageIdentitySecret (not $isWriter) }}
+- name: age
+  mountPath: /etc/etcdops/age
+  secret: {secretName: {{ quote $backups.ageIdentitySecret }}, defaultMode: 0440, items: [{key: age.key, path: age.key}]}
+{{- end }}
+{{- end }}
+
 {{/* The Secrets that are listed in the `secrets` value. */}}
 {{- define "etcdops.secretFiles" -}}
 {{- range $i, $name := .Values.secrets }}

@@ -95,7 +95,7 @@ The rule groups as a YAML list, with the `alerts` values applied. The argument i
   {{- end }}
 {{- end }}
 
-{{- if .Values.remediator.enabled }}
+{{- if include "etcdops.hasRemediator" . }}
   {{- $sources = append $sources "remediation" }}
 {{- end }}
 {{- $sources | uniq | toYaml }}

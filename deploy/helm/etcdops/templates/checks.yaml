@@ -8,8 +8,25 @@
   {{- end }}
 {{- end }}
 
-{{- if and (or .Values.backups.directory .Values.cluster.backups) (not $hasCertificate) }}
+{{- $backups := .Values.backups }}
+{{- $hasStore := or $backups.directory $backups.objstoreSecret }}
+{{- if and (or $hasStore .Values.cluster.backups) (not $hasCertificate) }}
   {{- fail "backups need the exporter with a certificate: set exporter.enabled=true and exporter.metricsOnly=false" }}
+{{- end }}
+{{- if and $backups.directory $backups.objstoreSecret }}
+  {{- fail "backups.directory and backups.objstoreSecret are both set: clear one of them, as in --set backups.directory=" }}
+{{- end }}
+{{- if and (or $backups.create $backups.ageIdentitySecret) (not $hasStore) }}
+  {{- fail "backups has no store: set backups.directory or backups.objstoreSecret" }}
+{{- end }}
+{{- if and $backups.ageRecipients (not $backups.create) }}
+  {{- fail "backups.ageRecipients only encrypts the backups that the chart takes: set backups.create=true, or backups.ageRecipients=null" }}
+{{- end }}
+{{- if and $backups.create (or $backups.time_from_name (ne ($backups.pattern | default "*.db") "*.db")) }}
+  {{- fail "backups.create chooses the file names: set backups.pattern=null and backups.time_from_name=null" }}
+{{- end }}
+{{- if and $backups.create .Values.fleet.remediate }}
+  {{- fail "backups.create would also apply to the fleet's clusters, which do not have this store: set fleet.remediate=false, or remediate the fleet from a second release with exporter.enabled=false" }}
 {{- end }}
 
 {{- if and (or .Values.fleet.clusters .Values.fleet.configMaps .Values.fleet.remediate) (not .Values.fleet.enabled) }}
@@ -19,7 +36,7 @@
   {{- fail (printf "fleet.clusters.%s has the same name as this cluster: rename it or change cluster.name" .Values.cluster.name) }}
 {{- end }}
 
-{{- if .Values.remediator.enabled }}
+{{- if include "etcdops.hasRemediator" . }}
   {{- $onlyFleet := and .Values.fleet.remediate (not .Values.exporter.enabled) }}
   {{- if not (or $hasCertificate $onlyFleet) }}
     {{- fail "the remediator needs the exporter with a certificate: set exporter.enabled=true and exporter.metricsOnly=false" }}
@@ -27,7 +44,7 @@
   {{- if eq (int .Values.remediator.port) (int .Values.exporter.port) }}
     {{- fail "remediator.port is the same as exporter.port: both pods use the host network, so the ports must differ" }}
   {{- end }}
-  {{- if not (include "etcdops.nodeAddresses" .) }}
+  {{- if and .Values.remediator.enabled (not (include "etcdops.nodeAddresses" .)) }}
     {{- fail "nodeAddresses is empty and Helm found no node that matches nodeSelector (helm template and Argo CD cannot query the cluster): list the InternalIP of each control plane node, as in --set 'nodeAddresses={10.0.0.1,10.0.0.2,10.0.0.3}'" }}
   {{- end }}
 {{- end }}
@@ -35,10 +52,16 @@
 {{- if .Values.drill.enabled }}
   {{- $names := list }}
   {{- range include "etcdops.stores" . | fromYamlArray }}{{ $names = append $names .name }}{{ end }}
-  {{- if not (has .Values.drill.store $names) }}
-    {{- fail (printf "drill.store: there is no backup store %q; set backups.directory, or set drill.store to a name in cluster.backups" .Values.drill.store) }}
+  {{- $store := include "etcdops.drillStore" . }}
+  {{- if not (has $store $names) }}
+    {{- fail (printf "drill.store: there is no backup store %q; set backups.directory or backups.objstoreSecret, or set drill.store to a name in cluster.backups" $store) }}
   {{- end }}
-  {{- if and .Values.backups.directory (eq .Values.drill.store "local") (not .Values.drill.node) }}
+
+  {{- $usesBackups := eq $store (include "etcdops.storeName" .) }}
+  {{- if and $usesBackups $backups.ageRecipients (not $backups.ageIdentitySecret) }}
+    {{- fail "the drill cannot decrypt the backups: set backups.ageIdentitySecret to a Secret with the key age.key" }}
+  {{- end }}
+  {{- if and $usesBackups $backups.directory (not $backups.create) (not .Values.drill.node) }}
     {{- fail "drill.node is empty: set it to the name of the node that holds the backups" }}
   {{- end }}
   {{- with .Values.drill.node }}

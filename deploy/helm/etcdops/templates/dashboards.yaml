@@ -3,7 +3,7 @@
 {{- $selectors := include "etcdops.alertSelectors" . | fromYaml }}
 {{- range $file, $_ := .Files.Glob "files/dashboards/*.json" }}
 {{- $name := base $file | trimSuffix ".json" | trimPrefix "etcdops-" }}
-{{- if or $.Values.remediator.enabled (ne $name "remediation") }}
+{{- if or (include "etcdops.hasRemediator" $) (ne $name "remediation") }}
 
 {{- /* The dashboards select the same jobs as the alerts. Their queries are JSON strings. */}}
 {{- $text := $.Files.Get $file }}

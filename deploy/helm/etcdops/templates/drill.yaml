@@ -14,9 +14,7 @@
 - {name: program, mountPath: /program, emptyDir: {}}
 - {name: work, mountPath: /var/tmp, writable: true, emptyDir: {sizeLimit: {{ .Values.drill.workSize }}}}
 - {name: drill-results, mountPath: /var/lib/etcd_restore_drill, writable: true, hostPath: {path: /var/lib/etcd_restore_drill, type: DirectoryOrCreate}}
-{{- with .Values.backups.directory }}
-- {name: backups, mountPath: {{ . }}, hostPath: {path: {{ . }}, type: DirectoryOrCreate}}
-{{- end }}
+{{- include "etcdops.backupFiles" (list . "drill") }}
 {{- with .Values.drill.encryptionConfig }}
 - {name: encryption, mountPath: {{ . }}, hostPath: {path: {{ . }}, type: File}}
 {{- end }}
@@ -28,7 +26,7 @@
 {{- $files := include "etcdops.drillFiles" . }}
 {{- $store := dict }}
 {{- range include "etcdops.stores" . | fromYamlArray }}
-  {{- if eq .name $.Values.drill.store }}{{ $store = . }}{{ end }}
+  {{- if eq .name (include "etcdops.drillStore" $) }}{{ $store = . }}{{ end }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap

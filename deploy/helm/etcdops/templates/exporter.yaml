@@ -5,9 +5,7 @@
 {{- include "etcdops.kubeadmFiles" (list . .Values.exporter) }}
 {{- include "etcdops.secretFiles" . }}
 - {name: scratch, mountPath: /var/tmp, writable: true, emptyDir: {}}
-{{- with .Values.backups.directory }}
-- {name: backups, mountPath: {{ . }}, hostPath: {path: {{ . }}, type: DirectoryOrCreate}}
-{{- end }}
+{{- include "etcdops.backupFiles" (list . "exporter") }}
 {{- if .Values.drill.enabled }}
 - {name: drill-results, mountPath: /var/lib/etcd_restore_drill, hostPath: {path: /var/lib/etcd_restore_drill, type: DirectoryOrCreate}}
 {{- end }}

@@ -1,22 +1,22 @@
 {{- define "etcdops.remediatorFiles" }}
 {{- $state := .Values.remediator.stateDirectory }}
-{{- include "etcdops.configFiles" (list "etcdops.yml" "web.yml") }}
+{{- $names := list "etcdops.yml" "web.yml" }}
+{{- if .Values.backups.ageRecipients }}{{ $names = append $names "age-recipients.txt" }}{{ end }}
+{{- include "etcdops.configFiles" $names }}
 - {name: web, mountPath: /etc/etcdops/web, secret: {secretName: {{ include "etcdops.secret" (list . "remediator") }}, defaultMode: 0440}}
 - {name: state, mountPath: {{ $state }}, writable: true, hostPath: {path: {{ $state }}, type: DirectoryOrCreate}}
 - {name: scratch, mountPath: /var/tmp, writable: true, emptyDir: {}}
 {{- if .Values.exporter.enabled }}
 {{- include "etcdops.kubeadmFiles" (list . .Values.remediator) }}
 {{- end }}
-{{- with .Values.backups.directory }}
-- {name: backups, mountPath: {{ . }}, writable: true, hostPath: {path: {{ . }}, type: DirectoryOrCreate}}
-{{- end }}
+{{- include "etcdops.backupFiles" (list . "remediator") }}
 {{- if .Values.fleet.remediate }}
 {{- include "etcdops.fleetFiles" . }}
 {{- end }}
 {{- include "etcdops.secretFiles" . }}
 {{- end }}
 
-{{- if and .Values.enabled .Values.remediator.enabled }}
+{{- if and .Values.enabled (include "etcdops.hasRemediator" .) }}
 {{- $component := list . "remediator" }}
 {{- $files := include "etcdops.remediatorFiles" . }}
 # The pods elect a leader for recoveries and scheduled maintenance. Each pod keeps its state on its node.
@@ -43,6 +43,10 @@ spec:
           {{- include "etcdops.remediatorConfig" . | nindent 10 }}
         etcdops/web.yml: |
           tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
+        {{- with .Values.backups.ageRecipients }}
+        etcdops/age-recipients.txt: |
+          {{- join "\n" . | nindent 10 }}
+        {{- end }}
         {{- with .Values.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -60,7 +64,11 @@ spec:
           args:
             - serve
             - --config.file=/etc/etcdops/config/etcdops.yml
+            {{- if .Values.backups.create }}
+            - --mode=enforce # for backups; any other action has dry_run unless remediator.mode is enforce
+            {{- else }}
             - --mode={{ .Values.remediator.mode }}
+            {{- end }}
             - --web.config.file=/etc/etcdops/config/web.yml
             - --web.listen-address=:{{ .Values.remediator.port }}
           ports:

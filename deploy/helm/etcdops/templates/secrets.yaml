@@ -13,7 +13,7 @@ tls.crt: {{ b64enc $certificate.Cert }}
 tls.key: {{ b64enc $certificate.Key }}
 {{- end }}
 
-{{- $needed := dict "exporter" (or .Values.exporter.enabled .Values.fleet.enabled) "remediator" .Values.remediator.enabled }}
+{{- $needed := dict "exporter" (or .Values.exporter.enabled .Values.fleet.enabled) "remediator" (include "etcdops.hasRemediator" .) }}
 {{- range $component, $isNeeded := $needed }}
 {{- if and $.Values.enabled $isNeeded (not (get $.Values $component).existingSecret) }}
 {{- $current := lookup "v1" "Secret" $.Release.Namespace (include "etcdops.secret" (list $ $component)) }}

@@ -41,7 +41,7 @@ spec:
         - --exporter=https://{{ . }}
         {{- end }}
         {{- end }}
-        {{- if .Values.remediator.enabled }}
+        {{- if include "etcdops.hasRemediator" . }}
         - --remediator=https://{{ include "etcdops.host" (list . "remediator") }}:{{ .Values.remediator.port }}
         - --remediator.ca-file=/etc/etcdops/remediator/ca.crt
         {{- end }}
@@ -66,7 +66,7 @@ spec:
                 - {key: ca.crt, path: exporter/ca.crt}
                 - {key: username, path: exporter/username}
                 - {key: password, path: exporter/password}
-          {{- if .Values.remediator.enabled }}
+          {{- if include "etcdops.hasRemediator" . }}
           - secret:
               name: {{ include "etcdops.secret" (list . "remediator") }}
               items: [{key: ca.crt, path: remediator/ca.crt}]
