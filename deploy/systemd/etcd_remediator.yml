@@ -9,6 +9,8 @@ clusters:
     # tls: {ca_file: etcd_remediator/ca.crt, cert_file: etcd_remediator/client.crt, key_file: etcd_remediator/client.key}
     # If etcd authentication is enabled:
     # auth: {username: etcdops, password_file: etcd_remediator/password}
+    # To take backups, give the service access to the directory. See docs/install-hosts.md.
+    # backups: [{name: local, path: /var/backups/etcd, interval: 24h}]
 remediation:
   state_dir: /var/lib/etcd_remediator
   # The token that Alertmanager sends. With --mode=enforce, the webhook needs this token or
@@ -21,6 +23,8 @@ remediation:
     rescue: {}
     # Ends NOSPACE. With prune_events, it deletes events of any age, but only as a last resort.
     recover_space: {prune_events: true}
+    # Takes a backup once per interval of the store.
+    # snapshot: {retain: 14}
     # Maintenance starts on an alert, or on the schedule that `every` sets.
     prune_events: {}
     compact: {}
