@@ -13,6 +13,9 @@ import (
 
 const guide = "docs/install-kubernetes.md"
 
+// enableDrill identifies the block in the guide that turns on the drill and runs it.
+const enableDrill = "--set drill.enabled=true"
+
 // localEtcdctl is an etcdctl command that connects to the member on the same node.
 const localEtcdctl = `etcdctl --cacert=/etc/kubernetes/pki/etcd/ca.crt` +
 	` --cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt --key=/etc/kubernetes/pki/etcd/healthcheck-client.key`

@@ -21,6 +21,7 @@ func installationScenarios() []scenario {
 		{name: "healthy-default", run: healthyDefault},
 		{name: "healthy-with-plain-manifests", run: healthyWithPlainManifests},
 		{name: "healthy-with-remediator-and-drill", run: healthyWithRemediatorAndDrill},
+		{name: "backups", run: backups},
 		{name: "upgrade-and-uninstall", run: upgradeAndUninstall},
 		{name: "fleet", run: fleet},
 	}
@@ -98,7 +99,8 @@ func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
 	c.installAll()
 
 	began := time.Now()
-	expectText(t, c.admin(c.block(guide, "--set drill.enabled=true")), "drill succeeded")
+	drill := strings.Replace(c.block(guide, enableDrill), enableDrill, enableDrill+",drill.node=cp2", 1)
+	expectText(t, c.admin(drill), "drill succeeded")
 	c.record("the drill's Job restored a backup that only root on cp2 can read, in %s", since(began))
 
 	c.awaitRollout()
