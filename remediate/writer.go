@@ -130,8 +130,9 @@ func (w writer) pack(out io.Writer, plain io.Reader) error {
 	return encrypted.Close()
 }
 
+// compress uses the fastest level, because the next one takes much longer and saves only a few percent.
 func compress(out io.Writer, plain io.Reader) error {
-	compressed, err := zstd.NewWriter(out)
+	compressed, err := zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedFastest))
 	if err != nil {
 		return err
 	}
