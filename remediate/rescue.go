@@ -163,7 +163,7 @@ func (s *snapshot) findRescue(ctx context.Context, m etcd.MemberState) string {
 		if s.cluster.verifiedRescue.Load() == file {
 			return file
 		}
-		if verification, err := backup.VerifyFile(ctx, file); err == nil && verification.Valid() {
+		if verification, err := backup.VerifyFile(ctx, file, ""); err == nil && verification.Valid() {
 			s.cluster.verifiedRescue.Store(file)
 			return file
 		}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package backup finds a cluster's snapshots and verifies that they can be restored. It never
-// writes to the location where they are stored.
+// changes a store, although the remediator gets its client from OpenForWriting.
 package backup
 
 import (

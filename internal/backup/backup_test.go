@@ -276,7 +276,7 @@ func TestCopiedDatabaseFile(t *testing.T) {
 	for _, content := range [][]byte{database, gzipped(database)} {
 		must(t, os.WriteFile(path, content, 0o600))
 
-		v, err := VerifyFile(t.Context(), path)
+		v, err := VerifyFile(t.Context(), path, "")
 		must(t, err)
 		if v.Valid() || v.Problem.Reason != ReasonNoChecksum {
 			t.Errorf("got %+v, want a missing checksum", v)
@@ -733,7 +733,7 @@ func TestMemory(t *testing.T) {
 	t.Setenv("TMPDIR", "/nowhere")
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	v, err := VerifyFile(t.Context(), path)
+	v, err := VerifyFile(t.Context(), path, "")
 	runtime.ReadMemStats(&after)
 
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || v.Size < 300<<20 || used > 8<<20 {

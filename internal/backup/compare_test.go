@@ -193,7 +193,7 @@ func TestForeignSnapshotsDoNotHideValidOne(t *testing.T) {
 	records := []record{{revision: 100, key: "a", version: 1}}
 	f.write("ours.db", buildSnapshot(t, records, 0, 0, original), 2*time.Hour)
 
-	for i := range 2 * maxInvalid {
+	for i := range 20 {
 		f.write(fmt.Sprintf("theirs-%02d.db", i), buildSnapshot(t, records, 0, 0, unrelated), time.Hour)
 	}
 

@@ -29,7 +29,7 @@ var errTooManyFiles = fmt.Errorf("more than %d files: use a path or prefix that 
 
 var (
 	// temporaryName matches the names of incomplete files: etcdctl writes NAME.part, the remediator
-	// writes .partial-NAME, and rsync writes hidden files.
+	// writes .partial-RANDOM, and rsync writes hidden files.
 	temporaryName = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
 	// deltaName matches the incremental backups that etcd-druid writes between full snapshots.
 	deltaName = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)

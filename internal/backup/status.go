@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/disk"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/limit"
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
@@ -28,13 +26,10 @@ const (
 	minBackoff = 5 * time.Second
 	maxBackoff = 5 * time.Minute
 
-	// The search for a valid snapshot gives up after maxInvalid unusable files, or after maxRecentInvalid
-	// while it is still among the files from the last two backup intervals.
-	maxInvalid       = 10
-	maxRecentInvalid = 100
+	// maxInvalid is the number of unusable files after which the search for a valid snapshot gives up.
+	maxInvalid = 100
 
-	// maxReadStall is how long a read may stall before its slot in Store.Limit is released for other
-	// stores. If the read resumes, it must acquire a slot again.
+	// maxReadStall is how long a read may stall before its slot in Store.Limit is released for other stores.
 	maxReadStall = 5 * time.Second
 
 	// maxUsageDirectories limits the size of the usage breakdown that stays in memory between backups.
@@ -193,26 +188,13 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 // verifyWithLimit waits for a slot under s.Limit and then verifies a file. It returns an error only if
 // ctx is done.
 func (s *Store) verifyWithLimit(ctx context.Context, f File) (valid bool, err error) {
-	first, err := s.Limit.Wait(ctx, maxReadStall)
+	slot, err := s.Limit.Wait(ctx, maxReadStall)
 	if err != nil {
 		return false, err
 	}
+	defer slot.Release()
 
-	var slot atomic.Pointer[limit.Slot] // atomic because a stalled read can outlive this function
-	slot.Store(first)
-	defer func() { slot.Load().Release() }()
-
-	// keepSlot is called as the read progresses. It extends the slot, or waits for a new slot after a stall.
-	keepSlot := func() {
-		if slot.Load().Extend(maxReadStall) {
-			return
-		}
-		if again, err := s.Limit.Wait(ctx, maxReadStall); err == nil {
-			slot.Store(again)
-		}
-	}
-
-	v, err := s.verifyFile(ctx, f, keepSlot)
+	v, err := s.verifyFile(ctx, f, func() { slot.Extend(maxReadStall) })
 	if ctx.Err() != nil {
 		return false, ctx.Err()
 	}
@@ -230,12 +212,7 @@ func (s *Store) candidates() []File {
 			continue
 		}
 
-		// Search longer among recent files, which determine whether the store has a recent backup.
-		maxFiles := maxInvalid
-		if isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval; isRecent {
-			maxFiles = maxRecentInvalid
-		}
-		if len(files) >= maxFiles && !state.verification.Valid() {
+		if len(files) >= maxInvalid && !state.verification.Valid() {
 			continue
 		}
 

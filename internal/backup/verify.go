@@ -72,13 +72,8 @@ func (v *Verification) Warnings(quota int64) []Problem {
 }
 
 // VerifyFile verifies a local file, following symlinks. A compressed file is unpacked in $TMPDIR or
-// /var/tmp. An error means that the file could not be read.
-func VerifyFile(ctx context.Context, path string) (Verification, error) {
-	return VerifyFileWithKey(ctx, path, "")
-}
-
-// VerifyFileWithKey is like VerifyFile, but decrypts an age file with the keys in ageIdentityFile.
-func VerifyFileWithKey(ctx context.Context, path, ageIdentityFile string) (Verification, error) {
+// /var/tmp, and an age file is decrypted with ageIdentityFile, if any. An error means that the file could not be read.
+func VerifyFile(ctx context.Context, path, ageIdentityFile string) (Verification, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Verification{}, err
@@ -108,7 +103,6 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func()) (Verifi
 	ctx, stallTimer, cancel := withStallTimeout(ctx)
 	defer cancel()
 	noteProgress := func() {
-		stallTimer.Stop() // progress may wait for other stores
 		progress()
 		stallTimer.Reset(stallTimeout)
 	}

@@ -295,7 +295,7 @@ func (d *Drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	}
 
 	d.beginStage("verify")
-	copied, err := backup.VerifyFile(ctx, path)
+	copied, err := backup.VerifyFile(ctx, path, "")
 	if err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
@@ -341,6 +341,7 @@ func (d *Drill) compare(want *backup.Contents, got childResult) error {
 // in a failedError, unless reading it would have required a conversion webhook.
 func (d *Drill) reportUnreadable(groups []unreadableObjects) error {
 	var unreadable []string
+	var noKeyErr error
 	for _, g := range groups {
 		log := d.log.With("resource", g.Resource, "reason", g.Reason, "objects", g.Objects, "example", g.Example)
 		if g.Reason == reasonWebhook {
@@ -348,7 +349,8 @@ func (d *Drill) reportUnreadable(groups []unreadableObjects) error {
 			continue
 		}
 		if g.Reason == reasonEncryption && d.APIServer.EncryptionFile == "" {
-			return fmt.Errorf("the %s are encrypted: pass the cluster's --encryption-provider-config", g.Resource)
+			noKeyErr = fmt.Errorf("the %s are encrypted: pass the cluster's --encryption-provider-config", g.Resource)
+			continue
 		}
 
 		log.Error("kube-apiserver did not return some objects")
@@ -359,5 +361,5 @@ func (d *Drill) reportUnreadable(groups []unreadableObjects) error {
 	if len(unreadable) > 0 {
 		return failedErrorf("kube-apiserver did not return all objects: %s", strings.Join(unreadable, ", "))
 	}
-	return nil
+	return noKeyErr
 }

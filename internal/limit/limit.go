@@ -41,15 +41,8 @@ type Slot struct {
 	expiry  *time.Timer
 }
 
-// Extend resets the slot to expire after d. It returns false if the slot has already expired or been released.
-func (s *Slot) Extend(d time.Duration) bool {
-	if !s.expiry.Stop() {
-		return false
-	}
-
-	s.expiry.Reset(d)
-	return true
-}
+// Extend resets the slot to expire after d. A slot that has expired or been released stays free.
+func (s *Slot) Extend(d time.Duration) { s.expiry.Reset(d) }
 
 // Release frees the slot. It is safe to call more than once.
 func (s *Slot) Release() {

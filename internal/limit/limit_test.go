@@ -24,9 +24,7 @@ func TestSlots(t *testing.T) {
 
 		hanging := waitUntil(0)
 		working := waitUntil(5 * time.Second)
-		if hanging.Extend(time.Second) {
-			t.Error("an expired slot was extended")
-		}
+		hanging.Extend(time.Second)
 		hanging.Release() // must not release the slot that working holds
 
 		go func() {

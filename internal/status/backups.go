@@ -128,12 +128,12 @@ func newestFile(cfg backup.Config, state backup.StoreStatus) *File {
 		f.Valid.Status = etcd.False
 	case !cfg.Verify:
 		f.Valid.Reason = "verification is disabled"
-	case len(state.Problems) == 0:
-		f.Valid.Reason = "the verification has not finished"
 	case newest.Verification.Skipped():
 		f.Valid.Reason = newest.Verification.SkipReason.Err.Error()
+	case state.Partial():
+		f.Valid.Reason = "the store could not be read completely"
 	default:
-		f.Valid.Reason = "the file could not be read completely"
+		f.Valid.Reason = "the verification has not finished"
 	}
 
 	if newest.Size >= 0 { // negative if unknown

@@ -133,7 +133,7 @@ func writeResults(out io.Writer, results []Result) error {
 
 // verify verifies one file.
 func verify(ctx context.Context, name, ageIdentityFile string) Result {
-	v, err := backup.VerifyFileWithKey(ctx, name, ageIdentityFile)
+	v, err := backup.VerifyFile(ctx, name, ageIdentityFile)
 
 	r := Result{File: name, Valid: err == nil && v.Valid(), SnapshotBytes: v.Size, Compression: v.Compression}
 	if info, err := os.Stat(name); err == nil { // otherwise, the verification has failed too

@@ -65,7 +65,7 @@ resources:
 
 	file := filepath.Join(t.TempDir(), "snapshot.db")
 	must(t, w.lab.Snapshot(t.Context(), file))
-	v, err := backup.VerifyFile(t.Context(), file)
+	v, err := backup.VerifyFile(t.Context(), file, "")
 	must(t, err)
 	if !v.Valid() {
 		t.Fatal(v.Problem)

@@ -61,7 +61,7 @@ func checkRescue(t *testing.T, files []string, revision int64) {
 		t.Fatalf("files %q, want one rescue snapshot", files)
 	}
 
-	verdict, err := backup.VerifyFile(t.Context(), files[0])
+	verdict, err := backup.VerifyFile(t.Context(), files[0], "")
 	must(t, err)
 	if !verdict.Valid() || verdict.Contents.StartRevision != revision {
 		t.Fatalf("%s: problem %v, contents %+v, want revision %d", files[0], verdict.Problem, verdict.Contents, revision)
