@@ -42,8 +42,8 @@ func (s *snapshot) backupName(takenAt time.Time, keys int64) string {
 // backupNamePattern captures the cluster name, time, cluster ID, and number of keys from a file name.
 var backupNamePattern = regexp.MustCompile(`^(.*)-(\w+)-([0-9a-f]+)-(\d+)keys\.db(?:\.zst|\.zst\.age)?$`)
 
-// listBackups returns and remembers the backups that have the cluster's name, newest first. It leaves out those from
-// the future, which would hold off the next backups after a clock was set back.
+// listBackups returns and remembers the backups that have the cluster's name, newest first. After a clock was set
+// back, those from the future would hold off the next backups, so they are left out even once their time has come.
 func (c *Cluster) listBackups(ctx context.Context, store store) (files []backupFile, err error) {
 	names, err := store.list(ctx)
 	if err != nil {
@@ -59,7 +59,11 @@ func (c *Cluster) listBackups(ctx context.Context, store store) (files []backupF
 		takenAt, timeErr := time.Parse(timeLayout, parts[2])
 		clusterID, idErr := strconv.ParseUint(parts[3], 16, 64)
 		keys, keysErr := strconv.ParseInt(parts[4], 10, 64)
-		if errors.Join(timeErr, idErr, keysErr) == nil && time.Until(takenAt) <= maxClockOffset {
+		if time.Until(takenAt) > maxClockOffset {
+			c.futureBackups.Store(name, true)
+		}
+
+		if _, isFromFuture := c.futureBackups.Load(name); !isFromFuture && errors.Join(timeErr, idErr, keysErr) == nil {
 			files = append(files, backupFile{name: name, time: takenAt, clusterID: clusterID, keys: keys})
 		}
 	}

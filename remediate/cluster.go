@@ -47,6 +47,7 @@ type Cluster struct {
 
 	verifiedRescue atomic.Value                 // path of the last rescue snapshot that was verified
 	backups        atomic.Pointer[[]backupFile] // the last listing of the store, or nil before the first
+	futureBackups  sync.Map                     // the names of the backups that were ever listed before their time
 	stuckLocations sync.Map                     // the stores for which a transfer is still waiting; see runTransfer
 
 	// IsElected is whether this replica was the elected one when that was last known.

@@ -30,9 +30,10 @@ const (
 
 // planRescue plans a snapshot of a cluster that has lost its quorum.
 func (s *snapshot) planRescue(ctx context.Context) error {
-	// A manual run prefers its store, but a rescue snapshot is not encrypted and must not end up among files that are.
+	// A manual run prefers its store, unless the files there are encrypted.
 	store, _ := s.selectStore()
-	isPlainDirectory := store.Path != "" && s.Settings.Actions.Snapshot.AgeRecipientsFile == ""
+	encrypts := s.Settings.Actions.Snapshot.AgeRecipientsFile != ""
+	isPlainDirectory := store.Path != "" && !encrypts
 	isUsable := s.isManual() && isPlainDirectory && unix.Access(existingAncestor(store.Path), unix.W_OK) == nil
 
 	s.writer.store = destination{Backup: store}
@@ -52,7 +53,10 @@ func (s *snapshot) planRescue(ctx context.Context) error {
 		return nil
 	}
 
-	s.allow(fmt.Sprintf("write an unencrypted rescue snapshot of the member with the newest data to %s and verify it", s.rescues().path()))
+	if encrypts {
+		s.warn("store", "unlike the backups, a rescue snapshot is not encrypted; delete it after the outage")
+	}
+	s.allow(fmt.Sprintf("write a rescue snapshot of the member with the newest data to %s and verify it", s.rescues().path()))
 	s.allow(fmt.Sprintf("delete old rescue snapshots, keeping at least the newest %d and the first of the outage", rescuesToKeep))
 
 	if err := checkRoomForRescue(s.rescues().path(), newest.Status.DBSize); err != nil {

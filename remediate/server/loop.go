@@ -366,9 +366,11 @@ func (l *loop) finish(report *remediate.Report) {
 
 	switch {
 	case report.Outcome == remediate.Succeeded:
-		// The change may have given other actions something to do, as a compaction does for defrag.
+		// A change may have given other actions something to do, as a compaction does for defrag.
 		for _, other := range l.actions {
-			other.backoff, other.retryAt = 0, time.Time{}
+			if other == a || a.changesEtcd() {
+				other.backoff, other.retryAt = 0, time.Time{}
+			}
 		}
 		a.retryAt = time.Now().Add(remediate.ObserveInterval) // do not spin if the action stays due
 	case !a.isForOutage(), errors.Is(report.Err, remediate.ErrDefragRejected):

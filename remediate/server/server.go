@@ -187,7 +187,7 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 	}
 }
 
-// withoutUnusedSettings clears the settings that serve does not use, so that changing them restarts no loop.
+// withoutUnusedSettings clears the fields that the actions do not use, so that changing them restarts no loop.
 func withoutUnusedSettings(c config.Cluster, actions config.Actions) config.Cluster {
 	c.Labels = nil
 	c.ExporterPerMember = false

@@ -77,6 +77,23 @@ func TestSnapshotCatchesUp(t *testing.T) {
 	})
 }
 
+// TestSnapshotAfterClockStep checks that the backups from before a clock was set back do not pass for new ones when
+// the clock reaches them.
+func TestSnapshotAfterClockStep(t *testing.T) {
+	t.Parallel()
+	c, s := startSingle(t), newStore(t, "directory")
+	s.plant(c.backupName(time.Minute + 3*tick))
+	c.useStore(s, "every: 20s")
+
+	server := c.startEnforcing()
+	server.awaitRuns(1, "snapshot", remediate.Succeeded)
+	first := time.Now()
+	server.awaitRuns(2, "snapshot", remediate.Succeeded)
+	if time.Since(first) > time.Minute {
+		t.Errorf("%sthe second backup came after %s, want 20s", violation, time.Since(first))
+	}
+}
+
 // TestSnapshotReplicas checks that replicas keep their own copies in their own directories, and that they write one
 // backup per interval between them to a store that they share.
 func TestSnapshotReplicas(t *testing.T) {
@@ -337,7 +354,9 @@ func TestRescueBesideEncryptedStore(t *testing.T) {
 	c.useStore(s, "")
 	must(t, c.Member(1).Kill())
 
-	expectContains(t, c.expectSuccess("snapshot").Steps[0].File, c.stateDir())
+	report := c.expectSuccess("snapshot")
+	expectContains(t, report.Steps[0].File, c.stateDir())
+	expectWarning(t, report, "store")
 	s.expectFiles()
 }
 
