@@ -150,6 +150,7 @@ func TestSnapshotRetention(t *testing.T) {
 	t.Run("not asked for", func(t *testing.T) {
 		t.Parallel()
 		c, s := startSingle(t), newStore(t, "directory")
+		c.put("key", "value")
 		old := s.plant(c.backupName(-day))[0]
 		c.useStore(s, "retain: 1")
 		c.expectSuccess("snapshot", "--backup.path="+s.dir)
