@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/backup"
@@ -215,7 +216,7 @@ func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.C
 }
 
 // addStore adds a store's metrics. It returns an error if the store or its restore drill result could not be
-// read.
+// read, or if its key does not decrypt the newest file.
 func addStore(out *Output, store backup.Config, status backup.StoreStatus) error {
 	out.Add(backupInterval, store.Interval.Seconds(), store.Name)
 	if status.ListedAt.IsZero() { // the store has not been listed yet
@@ -253,7 +254,14 @@ func addStore(out *Output, store backup.Config, status backup.StoreStatus) error
 		addDrill(out, store.Name, status.Drill)
 	}
 
-	if err := errors.Join(status.Err, status.DrillErr); err != nil {
+	// If the configured key does not fit, nobody may be able to decrypt the backups.
+	var keyErr error
+	i := slices.IndexFunc(status.Problems, func(p backup.Problem) bool { return p.Reason == backup.ReasonNoKey })
+	if i >= 0 && store.AgeIdentityFile != "" {
+		keyErr = status.Problems[i].Err
+	}
+
+	if err := errors.Join(status.Err, status.DrillErr, keyErr); err != nil {
 		return fmt.Errorf("store %s: %w", store.Name, err)
 	}
 	return nil

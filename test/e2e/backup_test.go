@@ -257,6 +257,9 @@ func TestAgeBackups(t *testing.T) {
 	runStatus(t, flags, exitUnknown, "UNKNOWN: A backup could not be verified", "no_age_identity")
 	check(t, runExporter(t, "verify-snapshot", file).has(1, "UNKNOWN: no_age_identity"))
 
+	startExporter(t, flags...).awaitSeries(t, "keeping the key elsewhere is no failure", "/metrics",
+		`backup_problem{reason="no_age_identity"} 1`, `exporter_collector_success{collector="backup"} 1`)
+
 	keyFile := filepath.Join(t.TempDir(), "age.key")
 	flags = append(flags, "--age-identity-file="+keyFile)
 	e := startExporter(t, flags...)
@@ -264,6 +267,7 @@ func TestAgeBackups(t *testing.T) {
 		`backup_problem{reason="no_age_identity"} 1`,
 		fmt.Sprintf("backup_accepted_timestamp_seconds %d", taken.Unix()),
 		"backup_verified none",
+		`exporter_collector_success{collector="backup"} 0`, // fires EtcdMonitoringDegraded
 	)
 
 	write(t, keyFile, identity.String())
