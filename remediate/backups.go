@@ -47,7 +47,7 @@ var backupNamePattern = regexp.MustCompile(`^(.*)-(\w+)-([0-9a-f]+)-(\d+)keys\.d
 func (c *Cluster) listBackups(ctx context.Context, store store) (files []backupFile, err error) {
 	names, err := store.list(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list the store: %w", err)
+		return nil, err
 	}
 
 	for _, name := range names {
@@ -145,10 +145,10 @@ func (s *snapshot) selectExpired(files []backupFile, newest backupFile) (expired
 		case f.clusterID != newest.clusterID:
 			otherCluster = append(otherCluster, f.name)
 		case !f.time.Before(newest.time): // so that two writers cannot delete each other's new file
-		case kept < s.Settings.Actions.Snapshot.Retain:
-			kept++
 		case f.keys > 2*newest.keys:
 			larger = append(larger, f.name)
+		case kept < s.Settings.Actions.Snapshot.Retain:
+			kept++
 		default:
 			expired = append(expired, f)
 		}
@@ -159,7 +159,7 @@ func (s *snapshot) selectExpired(files []backupFile, newest backupFile) (expired
 			"and are kept until you delete them: "+display.List(otherCluster, maxNames))
 	}
 	if len(larger) > 0 {
-		s.warn("retain", fmt.Sprintf("the cluster has only %d keys and may have been wiped, so the backups with more than twice as many "+
+		s.warn("retain", fmt.Sprintf("the cluster may have been wiped, so the backups with more than twice its number of keys (%d) "+
 			"are kept until you delete them: %s", newest.keys, display.List(larger, maxNames)))
 	}
 	return expired

@@ -36,8 +36,8 @@ const (
 // errNoAlarm ends a recovery that is not needed, or no longer needed.
 var errNoAlarm = errors.New("there is no NOSPACE alarm")
 
-// errLockIsHeld refuses a run that needs the lock.
-var errLockIsHeld = Refuse("lock", "another process is maintaining this cluster or uploading a backup")
+// ErrLockIsHeld refuses a run that needs the lock.
+var ErrLockIsHeld = Refuse("lock", "another process is maintaining this cluster or uploading a backup")
 
 // Request describes a run.
 type Request struct {
@@ -251,7 +251,7 @@ func (r *run) takeLock(ctx context.Context) error {
 		case err == nil:
 			return 0, nil
 		case errors.Is(err, mutate.ErrLocked):
-			return lockLimit, errLockIsHeld
+			return lockLimit, ErrLockIsHeld
 		case errors.Is(err, etcd.ErrPermissionDenied):
 			return 0, Refuse("lock", "cannot take the lock: grant the etcd user read and write access to the prefix %s", KeyPrefix)
 		default:
@@ -317,10 +317,14 @@ func (r *run) record(s *Step, apply func() error) error {
 	err := apply()
 	s.FinishedAt = time.Now()
 
-	if err != nil {
+	switch {
+	case errors.Is(err, errBackupExists):
+		log.Info("step discarded", "reason", err)
+		return err
+	case err != nil:
 		s.Error = display.Printable(err.Error())
 		log.Warn("step failed", withoutZeros("keys", s.Keys, "err", s.Error)...)
-	} else {
+	default:
 		log.Info("step finished", withoutZeros("duration", s.duration(), "before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes,
 			"keys", s.Keys, "revision", s.Revision, "file", s.File)...)
 		r.tell("  " + s.Result())

@@ -212,7 +212,7 @@ func (s *snapshot) checkIsNeeded(ctx context.Context, store store) error {
 		return nil
 	}
 	if _, err := s.cluster.listBackups(ctx, store); err != nil {
-		return err
+		return fmt.Errorf("list %s: %w", s.writer.store, err)
 	}
 
 	if !s.isManual() && !s.cluster.NeedsBackup(s.Settings.Actions.Snapshot, s.observation) {
@@ -229,7 +229,7 @@ func (s *snapshot) backUp(ctx context.Context) error {
 	if s.writer.store.ObjStore != nil && !isCorrupt {
 		if err := s.takeLock(ctx); s.lock != nil {
 			defer s.lock.Unlock()
-		} else if errors.Is(err, errLockIsHeld) {
+		} else if errors.Is(err, ErrLockIsHeld) {
 			return err
 		}
 	}

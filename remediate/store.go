@@ -163,7 +163,10 @@ func (b bucket) put(ctx context.Context, write func(*os.File) (string, error)) e
 	}
 
 	b.transfer.begin("uploading " + name)
-	return backup.Redact(b.client.Upload(ctx, b.prefix+name, file))
+	if err := b.client.Upload(ctx, b.prefix+name, file); err != nil {
+		return fmt.Errorf("write %s to bucket %s: %w", b.prefix+name, b.client.Name(), backup.Redact(err))
+	}
+	return nil
 }
 
 func (b bucket) remove(ctx context.Context, name string) error {

@@ -306,6 +306,8 @@ func (s *server) record(report *remediate.Report, isRepetition bool) {
 		return
 	case report.Outcome == remediate.Failed:
 		log.Error("run finished")
+	case errors.Is(report.Err, remediate.ErrLockIsHeld): // is normal with several replicas
+		log.Info("run finished", "check", report.RefusedBy)
 	case report.Outcome == remediate.Refused:
 		log.Warn("run finished", "check", report.RefusedBy)
 	case report.Outcome == remediate.Planned:
