@@ -31,7 +31,7 @@ const (
 // Start starts MinIO if it is in PATH, and otherwise a fake server. It returns a client.
 func Start(t testing.TB) *minio.Client {
 	t.Helper()
-	if _, err := exec.LookPath("minio"); err == nil {
+	if hasMinIO() {
 		_, client := StartMinIO(t)
 		return client
 	}
@@ -40,6 +40,11 @@ func Start(t testing.TB) *minio.Client {
 	server := httptest.NewServer(gofakes3.New(s3mem.New()).Server())
 	t.Cleanup(server.Close)
 	return createBucket(t, server.Listener.Addr().String())
+}
+
+func hasMinIO() bool {
+	_, err := exec.LookPath("minio")
+	return err == nil
 }
 
 // StartMinIO starts MinIO and returns its process and a client.
@@ -84,8 +89,10 @@ func createBucket(t testing.TB, address string) *minio.Client {
 	}
 }
 
-// Config returns the value of a store's objstore field for the server at address.
+// Config returns the value of a store's objstore field for the server at address. The fake server does not understand
+// the signatures of a multipart upload.
 func Config(address, prefix string) string {
-	return fmt.Sprintf("{type: S3, prefix: %s, config: {bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}}",
-		prefix, Bucket, address, User, Password)
+	return fmt.Sprintf("{type: S3, prefix: %s, config: "+
+		"{bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s, disable_multipart: %t}}",
+		prefix, Bucket, address, User, Password, !hasMinIO())
 }
